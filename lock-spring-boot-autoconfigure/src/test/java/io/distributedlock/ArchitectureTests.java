@@ -12,6 +12,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.spring.audit.StartupCheck;
 import org.jspecify.annotations.NullMarked;
 
 import org.springframework.beans.factory.BeanFactory;
@@ -65,6 +66,22 @@ class ArchitectureTests {
 		.should()
 		.dependOnClassesThat()
 		.resideInAnyPackage("io.distributedlock.spring", "io.distributedlock.spring.aop");
+
+	@ArchTest
+	static final ArchRule lockedCallsDoNotDependOnChecks = noClasses().that()
+		.resideInAnyPackage("io.distributedlock.spring..", "io.distributedlock.boot.autoconfigure.aop")
+		.and()
+		.resideOutsideOfPackages("io.distributedlock.spring.audit", "io.distributedlock.spring.lint")
+		.should()
+		.dependOnClassesThat()
+		.resideInAnyPackage("..audit", "..lint");
+
+	@ArchTest
+	static final ArchRule checksHaveNoCallbackOfTheirOwn = noClasses().that()
+		.implement(StartupCheck.class)
+		.should()
+		.beAssignableTo(describe("an interface of Spring",
+				(JavaClass type) -> type.getPackageName().startsWith("org.springframework")));
 
 	@ArchTest
 	static final ArchRule ofTheEngineOnlyItsEntryIsUsed = noClasses().that()

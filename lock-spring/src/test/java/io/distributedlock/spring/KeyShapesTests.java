@@ -21,8 +21,10 @@ import java.util.stream.Stream;
 import io.distributedlock.LockKey;
 import io.distributedlock.spring.KeyShapes.Shop;
 import io.distributedlock.spring.KeyShapes.Sku;
+import io.distributedlock.spring.expression.AnnotationProblem;
 import io.distributedlock.spring.expression.ExpressionHints;
 import io.distributedlock.spring.key.LockUserResolver;
+import io.distributedlock.spring.lint.KeyNotes;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.test.contract.Seeds;
 import kotlin.Pair;
@@ -81,21 +83,21 @@ class KeyShapesTests {
 					assertThat(ex.action()).endsWith("To keep the current lock, write name = \"${:n}\".");
 					assertThat(confirmedKey(row.method(), row.parts()).name()).isEqualTo("n");
 				});
-			case "warned" -> assertThat(parse(row.method(), row.parts()).notes().warnings()).singleElement()
+			case "warned" -> assertThat(warnings(parse(row.method(), row.parts()))).singleElement()
 				.satisfies((warning) -> assertSuggestionWorks(row, warning.action()));
 			case "throws" -> assertThatIllegalArgumentException().isThrownBy(() -> key(row.method(), row.parts()))
 				.withMessageContaining(row.expected());
 			default -> {
 				assertThat(key(row.method(), row.parts())).isEqualTo(row.expectedKey());
 				if (!row.key().matches("'[^']*[#$][{i].*")) {
-					assertThat(parse(row.method(), row.parts()).notes().warnings()).isEmpty();
+					assertThat(warnings(parse(row.method(), row.parts()))).isEmpty();
 				}
 			}
 		}
 	}
 
 	private void assertSuggestionWorks(Row row, String action) {
-		assertThat(parse(row.method(), suggestion(action)).notes().warnings()).isEmpty();
+		assertThat(warnings(parse(row.method(), suggestion(action)))).isEmpty();
 		assertThat(key(row.method(), suggestion(action))).as(action).isEqualTo(row.expectedKey());
 	}
 
@@ -149,7 +151,7 @@ class KeyShapesTests {
 			catch (InvalidDistributedLockException ex) {
 				// The suggestion for a prefix has several parts, and a separate test.
 				if (!ex.problem().contains("is not set") && !ex.problem().contains("prefix of a key")) {
-					assertThat(parse("ids", suggestion(ex.action())).notes().warnings()).as("%s (seed %d)", text, SEED)
+					assertThat(warnings(parse("ids", suggestion(ex.action())))).as("%s (seed %d)", text, SEED)
 						.isEmpty();
 				}
 			}
@@ -189,7 +191,7 @@ class KeyShapesTests {
 		String[] quoted = rejection("ids", Map.of("name", name)).split("\"");
 		assertThat(keys("ids", Map.of("name", quoted[5]))).containsExactly(LockKey.of(name));
 		Map<String, ?> corrected = Map.of("name", quoted[1], "key", quoted[3]);
-		assertThat(this.shapes.parse("ids", corrected).notes().warnings()).isEmpty();
+		assertThat(warnings(this.shapes.parse("ids", corrected))).isEmpty();
 		assertThat(keys("ids", corrected))
 			.containsExactly(LockKey.of(name.startsWith("#") ? name.substring(1) : "order", 42));
 	}
@@ -217,7 +219,7 @@ class KeyShapesTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "channel#general", "issue#1", "ops@example.com", "{eu}:stock" })
 	void nameWithoutAnExpressionIsNotReported(String name) {
-		assertThat(this.shapes.parse("ids", Map.of("name", name)).notes().warnings()).isEmpty();
+		assertThat(warnings(this.shapes.parse("ids", Map.of("name", name)))).isEmpty();
 	}
 
 	@ParameterizedTest
@@ -230,7 +232,7 @@ class KeyShapesTests {
 
 	@Test
 	void lockAllOfObjectsWithoutAKeyIsReportedAndTheSuggestionWorks() {
-		String action = this.shapes.parse("skus", Map.of("lockAll", "#skus")).notes().warnings().get(0).action();
+		String action = warnings(this.shapes.parse("skus", Map.of("lockAll", "#skus"))).get(0).action();
 		assertThat(action).contains("LockKeyConverter<" + Sku.class.getSimpleName());
 		assertThat(keys("skus", Map.of("name", "n", "lockAll", suggestion(action))))
 			.containsExactly(LockKey.of("n", "a"), LockKey.of("n", "b"));
@@ -352,14 +354,14 @@ class KeyShapesTests {
 	@ValueSource(strings = { "name", "key" })
 	void prefixWithoutAKeyIsRejectedAndBothRemediesWork(String attribute) {
 		for (String prefix : List.of("coupon:issue:", "coupon:issue_", "coupon:issue:%s")) {
-			assertThat(this.shapes.parse("getRegion", Map.of(attribute, prefix)).notes().warnings()).isEmpty();
+			assertThat(warnings(this.shapes.parse("getRegion", Map.of(attribute, prefix)))).isEmpty();
 			String[] quoted = rejection("ids", Map.of(attribute, prefix)).split("\"");
 			assertThat(keys("ids", Map.of("name", quoted[5]))).containsExactly(LockKey.of(prefix));
 			Map<String, ?> corrected = Map.of("name", quoted[1], "key", quoted[3]);
-			assertThat(this.shapes.parse("ids", corrected).notes().warnings()).isEmpty();
+			assertThat(warnings(this.shapes.parse("ids", corrected))).isEmpty();
 			assertThat(keys("ids", corrected)).containsExactly(LockKey.of("coupon:issue", 42));
 		}
-		assertThat(this.shapes.parse("ids", Map.of("name", "order:", "key", "#id")).notes().warnings()).isEmpty();
+		assertThat(warnings(this.shapes.parse("ids", Map.of("name", "order:", "key", "#id")))).isEmpty();
 	}
 
 	@Test
@@ -382,6 +384,10 @@ class KeyShapesTests {
 			assertThat(hints.reflection().getTypeHint(type).getMemberCategories())
 				.contains(MemberCategory.INVOKE_PUBLIC_METHODS);
 		}
+	}
+
+	private static List<AnnotationProblem> warnings(LockOperation operation) {
+		return KeyNotes.of(operation).warnings();
 	}
 
 	private static String suggestion(String action) {

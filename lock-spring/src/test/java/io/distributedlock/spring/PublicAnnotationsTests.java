@@ -9,6 +9,8 @@ import java.util.stream.Stream;
 
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.audit.KeyChecks;
+import io.distributedlock.spring.expression.AnnotationProblem;
+import io.distributedlock.spring.lint.KeyNotes;
 import io.distributedlock.spring.method.LockOperation;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -50,9 +52,11 @@ class PublicAnnotationsTests {
 
 	private List<String> remedies(String methods) {
 		try {
-			return KeyChecks.checkOperations(Stream.of(methods.split(" && ")).map(this::parse).toList())
-				.stream()
-				.map(Finding::action)
+			List<LockOperation> operations = Stream.of(methods.split(" && ")).map(this::parse).toList();
+			return Stream
+				.concat(operations.stream()
+					.flatMap((each) -> KeyNotes.of(each).warnings().stream())
+					.map(AnnotationProblem::action), new KeyChecks().compare(operations).stream().map(Finding::action))
 				.toList();
 		}
 		catch (InvalidDistributedLockException ex) {

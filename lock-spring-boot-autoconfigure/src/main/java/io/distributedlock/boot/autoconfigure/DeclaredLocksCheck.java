@@ -2,28 +2,28 @@ package io.distributedlock.boot.autoconfigure;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.adapter.AdapterLockName;
-import io.distributedlock.boot.autoconfigure.audit.LockAuditProperties;
-import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.engine.KnownStore;
 import io.distributedlock.boot.autoconfigure.monitoring.Elections;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.hook.Internals;
 import io.distributedlock.policy.TtlDivisors;
-import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.spring.aop.DeclaredLock;
 import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
-import io.distributedlock.spring.aop.LockedBeans;
+import io.distributedlock.spring.audit.Application;
 import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.audit.StartupCheck;
 import io.distributedlock.spring.leader.LeaderElection;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
@@ -32,26 +32,21 @@ import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.annotation.Order;
 
 /**
  * Compares what is annotated with what is configured, when all beans are there. What
  * cannot work is an error, what looks like a mistake a warning.
  */
-final class DeclaredLocksCheck implements SmartInitializingSingleton {
+@Order(0) // Other checks examine the engine that this one creates.
+final class DeclaredLocksCheck implements StartupCheck {
 
 	private static final Logger logger = LoggerFactory.getLogger(DeclaredLocksCheck.class);
 
 	private static final Duration DEFAULT_COMMAND_TIMEOUT = Duration.ofSeconds(1);
 
-	private final DefaultDistributedLockAdvisor advisor;
-
 	private final DistributedLockProperties properties;
-
-	private final LockedBeans audit;
-
-	private final LockAuditProperties auditProperties;
 
 	private final ObjectProvider<LockInspector> inspector;
 
@@ -59,31 +54,36 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 
 	private final ConfigurableListableBeanFactory beanFactory;
 
-	DeclaredLocksCheck(DefaultDistributedLockAdvisor advisor, DistributedLockProperties properties, LockedBeans audit,
-			LockAuditProperties auditProperties, ObjectProvider<LockInspector> inspector,
+	DeclaredLocksCheck(DistributedLockProperties properties, ObjectProvider<LockInspector> inspector,
 			ObjectProvider<LockTemplate> locks, ConfigurableListableBeanFactory beanFactory) {
-		this.advisor = advisor;
 		this.properties = properties;
-		this.audit = audit;
-		this.auditProperties = auditProperties;
 		this.inspector = inspector;
 		this.locks = locks;
 		this.beanFactory = beanFactory;
 	}
 
 	@Override
-	public void afterSingletonsInstantiated() {
-		// Creates the engine, so that an unreachable store is found at startup.
-		LockInspector inspector = this.properties.enabled() ? this.inspector.getIfAvailable() : null;
-		if (inspector != null) {
-			requireConfiguredStores(inspector.stores());
-		}
-		this.audit.audit(this.advisor, this.auditProperties.failOnWarning(), (lock) -> {
-			if (inspector != null) {
-				requireStore(lock, inspector.stores());
-			}
-		}, this::checkTtl);
-		List<DeclaredLock> locks = this.advisor.declaredLocks();
+	public Stream<Finding> check(Application application) {
+		Stream<Finding> ofProperties = stores().stream().flatMap(this::checkConfiguredStores);
+		logDoubts(application.locks().map(DefaultDistributedLockAdvisor::declaredLock).toList());
+		return Stream.concat(ofProperties, checkLater(application));
+	}
+
+	@Override
+	public Stream<Finding> checkLater(Application added) {
+		Optional<List<String>> stores = stores();
+		return added.locks()
+			.map(DefaultDistributedLockAdvisor::declaredLock)
+			.flatMap((lock) -> stores.flatMap((names) -> checkStore(lock, names)).or(() -> checkTtl(lock)).stream());
+	}
+
+	// Creates the engine, so that an unreachable store is found at startup.
+	private Optional<List<String>> stores() {
+		return Optional.ofNullable(this.properties.enabled() ? this.inspector.getIfAvailable() : null)
+			.map(LockInspector::stores);
+	}
+
+	private void logDoubts(List<DeclaredLock> locks) {
 		if (!isInChildContext()) {
 			warnOfUnusedEntries(locks,
 					this.beanFactory.getBeanProvider(AdapterLockName.class)
@@ -164,38 +164,37 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 		return (parts.length > 1) ? parts[parts.length - 2] + "." + parts[parts.length - 1] : parts[0];
 	}
 
-	private void requireConfiguredStores(List<String> stores) {
-		this.properties.locks().forEach((name, lock) -> {
-			if (isMissing(lock.store(), stores)) {
-				throw new LockStoreSetupException(LockNames.property(name, "store") + " is '" + lock.store()
-						+ "', but there is no such lock store.", useOneOf(stores, lock.store()));
-			}
-		});
+	private Stream<Finding> checkConfiguredStores(List<String> stores) {
+		return this.properties.locks()
+			.entrySet()
+			.stream()
+			.filter((entry) -> isMissing(entry.getValue().store(), stores))
+			.map((entry) -> {
+				String property = LockNames.property(entry.getKey(), "store");
+				String store = entry.getValue().store();
+				return Finding.setup(property, property + " is '" + store + "', but there is no such lock store.",
+						useOneOf(stores, store));
+			});
 	}
 
-	private void requireStore(DeclaredLock lock, List<String> stores) {
+	private Optional<Finding> checkStore(DeclaredLock lock, List<String> stores) {
 		String store = lock.settings().store();
 		if (isMissing(store, stores)) {
 			String perCall = !String.valueOf(store).contains("#") ? "" : " The attribute does not support SpEL."
 					+ " To choose the store for each call, use LockTemplate with LockRequest.withStore.";
-			throw new InvalidDistributedLockException(lock.method(), "there is no store '" + store + "'.",
-					useOneOf(stores, store) + perCall, null);
+			return Optional.of(Finding.error(lock.method(), "there is no store '" + store + "'.",
+					useOneOf(stores, store) + perCall));
 		}
-		requireCapabilities(lock);
-	}
-
-	/**
-	 * Not every store can share a lock or keep strict order.
-	 */
-	private void requireCapabilities(DeclaredLock lock) {
+		// Not every store can share a lock or keep strict order.
 		try {
 			this.locks.getObject()
 				.check(Internals.ACCESS
 					.asDeclared(LockRequest.of(LockKey.of(lock.name()), lock.settings()).withMode(lock.mode())));
+			return Optional.empty();
 		}
 		catch (IllegalArgumentException ex) {
-			throw new InvalidDistributedLockException(lock.method(),
-					"its lock cannot be acquired with the declared settings.", String.valueOf(ex.getMessage()), ex);
+			return Optional.of(new Finding(lock.method(), "its lock cannot be acquired with the declared settings.",
+					String.valueOf(ex.getMessage()), Finding.Kind.ANNOTATION, ex));
 		}
 	}
 
@@ -227,12 +226,12 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 		logger.warn("{} {}", finding.problem(), finding.action());
 	}
 
-	private List<Finding> checkTtl(DeclaredLock lock) {
+	private Optional<Finding> checkTtl(DeclaredLock lock) {
 		Duration ttl = lock.settings().ttl();
 		if (ttl == null || !this.properties.enabled() || !isShortByAnnotation(lock, ttl)) {
-			return List.of();
+			return Optional.empty();
 		}
-		return List.of(shortTtl(lock.method(), "the ttl of lock '" + Printable.of(lock.name()) + "'", ttl));
+		return Optional.of(shortTtl(lock.method(), "the ttl of lock '" + Printable.of(lock.name()) + "'", ttl));
 	}
 
 	private boolean isShortByAnnotation(DeclaredLock lock, Duration ttl) {

@@ -1,5 +1,6 @@
 package io.distributedlock.boot.autoconfigure;
 
+import io.distributedlock.boot.autoconfigure.audit.StartupAuditConfiguration;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.transaction.InheritedTransactionManagers;
 import io.distributedlock.boot.autoconfigure.transaction.RoutedViewCheck;
@@ -16,6 +17,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.transaction.ConfigurableTransactionManager;
@@ -26,6 +28,7 @@ import org.springframework.transaction.ConfigurableTransactionManager;
 @AutoConfiguration
 @ConditionalOnClass(ConfigurableTransactionManager.class)
 @EnableConfigurationProperties(DistributedLockProperties.class)
+@Import(StartupAuditConfiguration.class)
 public final class DistributedLockTransactionAutoConfiguration {
 
 	@Bean
@@ -53,9 +56,8 @@ public final class DistributedLockTransactionAutoConfiguration {
 	static class JpaConfiguration {
 
 		@Bean
-		static RoutedViewCheck lockRoutedViewCheck(ConfigurableListableBeanFactory beans,
-				ObjectProvider<Environment> environment) {
-			return new RoutedViewCheck(beans, environment.getObject());
+		static RoutedViewCheck lockRoutedViewCheck(ConfigurableListableBeanFactory beans, Environment environment) {
+			return new RoutedViewCheck(beans, environment);
 		}
 
 	}

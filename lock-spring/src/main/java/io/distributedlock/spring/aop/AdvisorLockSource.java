@@ -3,8 +3,8 @@ package io.distributedlock.spring.aop;
 import java.util.List;
 import java.util.function.Supplier;
 
-import io.distributedlock.spring.audit.MethodLock;
 import io.distributedlock.spring.job.LockSource;
+import io.distributedlock.spring.job.MethodLock;
 
 /**
  * Provides the annotations that the lock advisor has parsed. For the auto-configuration,

@@ -8,8 +8,8 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.async.MethodThreads;
-import io.distributedlock.spring.audit.MethodLock;
 import io.distributedlock.spring.job.JobLifecycle;
+import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.transaction.OnActiveTransaction;
 import io.distributedlock.spring.transaction.TransactionRule;
@@ -98,25 +98,29 @@ public final class DefaultDistributedLockAdvisor implements DistributedLockAdvis
 			.toList();
 	}
 
-	static DeclaredLock declaredLock(MethodLock lock) {
+	public static DeclaredLock declaredLock(MethodLock lock) {
 		LockOperation operation = lock.operation();
 		return new DeclaredLock(operation.location(), operation.name(), operation.settings(), operation.mode());
 	}
 
-	boolean losesThreadLocals() {
+	public boolean losesThreadLocals() {
 		return this.losesThreadLocals.getAsBoolean();
 	}
 
-	boolean isEnabled() {
+	public boolean isEnabled() {
 		return this.enabled.getAsBoolean();
 	}
 
-	LockOperationSource source() {
+	public LockOperationSource source() {
 		return this.source;
 	}
 
-	void setDeferErrors(boolean deferErrors) {
-		this.pointcut.setDeferErrors(deferErrors);
+	/**
+	 * Leaves invalid annotations to the startup audit, instead of failing the creation of
+	 * the first bean that has one.
+	 */
+	public void deferErrors() {
+		this.pointcut.setDeferErrors(true);
 	}
 
 	@Override

@@ -38,7 +38,7 @@ import org.springframework.util.ReflectionUtils;
  * replaces those in its supertypes. Annotations in unrelated types all apply. So does the
  * annotation that Spring's lookup finds, as it would find {@code @Transactional}.
  */
-final class LockAnnotations {
+public final class LockAnnotations {
 
 	private static final Logger logger = LoggerFactory.getLogger(LockAnnotations.class);
 
@@ -50,7 +50,7 @@ final class LockAnnotations {
 	/**
 	 * Returns the annotated types and methods of a class and of all its supertypes.
 	 */
-	static List<AnnotatedElement> elements(Class<?> type) {
+	public static List<AnnotatedElement> elements(Class<?> type) {
 		if (!AnnotationUtils.isCandidateClass(type, DistributedLock.class)) {
 			return List.of();
 		}

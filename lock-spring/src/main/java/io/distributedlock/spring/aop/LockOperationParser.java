@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
@@ -23,8 +24,12 @@ import io.distributedlock.spring.aop.LockAnnotations.Placement;
 import io.distributedlock.spring.expression.AnnotationProblem;
 import io.distributedlock.spring.expression.Confirmation;
 import io.distributedlock.spring.expression.ExpressionSite;
+import io.distributedlock.spring.expression.InvalidExpression;
 import io.distributedlock.spring.expression.KeyBeans;
+import io.distributedlock.spring.expression.KeyGenerators;
+import io.distributedlock.spring.expression.LockExpression;
 import io.distributedlock.spring.expression.MethodVariables;
+import io.distributedlock.spring.method.DeclaredKey;
 import io.distributedlock.spring.method.FallbackMethods;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
@@ -86,7 +91,7 @@ final class LockOperationParser {
 		}
 		catch (AnnotationProblem ex) {
 			throw new InvalidDistributedLockException(LockOperation.describe(method, targetClass), ex.problem(),
-					ex.action(), null);
+					ex.action(), (ex instanceof InvalidExpression) ? ex : null);
 		}
 	}
 
@@ -129,19 +134,27 @@ final class LockOperationParser {
 			Class<?> targetClass) {
 		MethodStyle style = ReturnTypes.style(method, targetClass);
 		Class<?> namingClass = namingClass(annotation, declared, targetClass);
-		DeclaredKey key = DeclaredKey.parse(annotation, text(annotation, "name"), text(annotation, "keyGenerator"),
-				this.settings.get().defaultName(), new ExpressionSite(method, namingClass,
-						variables(annotation, method, declared), this.keyBeans, this.placeholders));
+		DeclaredKey key = DeclaredKey.parse(annotation, text(annotation, "name"),
+				generator(text(annotation, "keyGenerator")), this.settings.get().defaultName(),
+				new ExpressionSite(method, namingClass, variables(annotation, method, declared), this.keyBeans,
+						this.placeholders));
 		OnFailure onFailure = annotation.getEnum("onFailure", OnFailure.class);
 		FallbackMethods fallback = FallbackMethods.find(text(annotation, "fallback"), method, targetClass,
 				this.beans.get());
 		boolean skips = onFailure == OnFailure.SKIP && !fallback.answersContention();
-		return new LockOperation(method, LockOperation.describe(method, targetClass), key.notes(), key.name(),
-				key.parts(), key.lockAll(), key.condition(), key.check(settings(annotation, key.name())),
-				onFailure == OnFailure.SKIP, skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback,
-				message(annotation), interruptsLost(annotation, style), annotation.getEnum("mode", LockMode.class),
+		return new LockOperation(method, LockOperation.describe(method, targetClass), key, key.name(), key.parts(),
+				key.lockAll(), key.condition(), settings(annotation, key.name()), onFailure == OnFailure.SKIP,
+				skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback, message(annotation),
+				interruptsLost(annotation, style), annotation.getEnum("mode", LockMode.class),
 				annotation.getBoolean("global"), style, ReturnTypes.of(method, targetClass), List.of(),
 				!AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class).isEmpty());
+	}
+
+	private static @Nullable Function<ExpressionSite, LockExpression> generator(String name) {
+		if (name.equals(DistributedLock.USER_AND_ARGUMENTS)) {
+			return (site) -> KeyGenerators.userAndArguments(name, site);
+		}
+		return name.isEmpty() ? null : (site) -> KeyGenerators.bean(name, site);
 	}
 
 	private @Nullable UserMessage message(MergedAnnotation<DistributedLock> annotation) {

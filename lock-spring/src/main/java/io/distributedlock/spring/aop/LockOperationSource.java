@@ -14,8 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.spring.RunOn;
 import io.distributedlock.spring.aop.LockAnnotations.Placement;
-import io.distributedlock.spring.audit.Finding;
-import io.distributedlock.spring.audit.MethodLock;
+import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +26,7 @@ import org.springframework.util.ClassUtils;
  * the class is first inspected, so that a mistake is reported at startup and not to the
  * first caller.
  */
-final class LockOperationSource {
+public final class LockOperationSource {
 
 	private static final LockedClass NOT_ANNOTATED = new LockedClass(List.of(), List.of());
 
@@ -89,7 +88,7 @@ final class LockOperationSource {
 	List<MethodLock> findAll(Class<?> type) {
 		LockedClass locked = inspect(type);
 		if (locked.hasErrors()) {
-			throw AuditFailures.of(locked.findings());
+			throw locked.errors().getFirst();
 		}
 		return locked.locks();
 	}
@@ -97,7 +96,7 @@ final class LockOperationSource {
 	/**
 	 * Validates all annotations of a class, without throwing for invalid ones.
 	 */
-	LockedClass inspect(Class<?> type) {
+	public LockedClass inspect(Class<?> type) {
 		Class<?> userClass = ClassUtils.getUserClass(type);
 		if (LockAnnotations.elements(userClass).isEmpty()) {
 			return NOT_ANNOTATED;
@@ -136,7 +135,7 @@ final class LockOperationSource {
 							placement.annotation().getEnum("runOn", RunOn.class)));
 			}
 			catch (InvalidDistributedLockException ex) {
-				locked.findings().add(AuditFailures.toFinding(ex));
+				locked.errors().add(ex);
 			}
 		}
 		// An invalid method is not cached, so that a call fails as well.
@@ -148,7 +147,7 @@ final class LockOperationSource {
 	/**
 	 * Tells whether Spring can proxy a class regardless of the configured kind of proxy.
 	 */
-	static boolean canBeProxied(Class<?> type) {
+	public static boolean canBeProxied(Class<?> type) {
 		return type.isInterface() || Proxy.isProxyClass(type) || ClassUtils.isLambdaClass(type)
 				|| (!Modifier.isFinal(type.getModifiers()) && !type.isSealed()
 						&& Arrays.stream(type.getDeclaredConstructors())
@@ -159,7 +158,7 @@ final class LockOperationSource {
 	 * Returns the annotated classes that have been inspected.
 	 * @return a snapshot
 	 */
-	List<LockedClass> all() {
+	public List<LockedClass> all() {
 		return List.copyOf(this.classes.values());
 	}
 
@@ -167,12 +166,12 @@ final class LockOperationSource {
 	 * The result of validating a class.
 	 *
 	 * @param locks one entry for each valid annotation of each method
-	 * @param findings the problems of the invalid annotations
+	 * @param errors the problems of the invalid annotations
 	 */
-	record LockedClass(List<MethodLock> locks, List<Finding> findings) {
+	public record LockedClass(List<MethodLock> locks, List<InvalidDistributedLockException> errors) {
 
-		boolean hasErrors() {
-			return this.findings.stream().anyMatch(Finding::fatal);
+		public boolean hasErrors() {
+			return !this.errors.isEmpty();
 		}
 
 	}

@@ -4,10 +4,12 @@ import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.List;
 
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.job.MethodLock;
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.aop.PointcutAdvisor;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
  * A bean whose class has lock annotations.
@@ -22,14 +24,24 @@ import org.springframework.beans.factory.config.BeanDefinition;
  * pointcut
  * @param locks the valid annotations
  * @param hasInvalidAnnotations whether other annotations are already reported as invalid
+ * @param injectedEarly whether a circular reference received it while it was being
+ * created
  * @param advisor the lock advisor
+ * @param factory the bean factory
  */
 public record AuditedBean(String name, Class<?> type, @Nullable BeanDefinition definition, @Nullable Object instance,
 		boolean proxied, List<AnnotatedElement> annotated, List<MethodLock> locks, boolean hasInvalidAnnotations,
-		PointcutAdvisor advisor) {
+		boolean injectedEarly, DefaultDistributedLockAdvisor advisor, ConfigurableListableBeanFactory factory) {
 
 	boolean isIntercepted(Method method) {
 		return this.advisor.getPointcut().getMethodMatcher().matches(method, this.type);
+	}
+
+	/**
+	 * Returns whether a check must not create beans, because they may depend on this one.
+	 */
+	boolean isUnfinished() {
+		return this.instance == null && this.factory.isCurrentlyInCreation(this.name);
 	}
 
 }

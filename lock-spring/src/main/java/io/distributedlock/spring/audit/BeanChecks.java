@@ -12,29 +12,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All checks that the audit applies to a bean. To add a kind of finding, add a function
- * to the list. Equal findings of several beans are reported once.
+ * The checks of each annotated bean. To add a kind of finding, add a function to the
+ * list. Equal findings of several beans are reported once.
  */
-public final class BeanChecks {
+public final class BeanChecks implements StartupCheck {
 
 	private static final Logger logger = LoggerFactory.getLogger(BeanChecks.class);
 
 	private final List<Function<AuditedBean, Stream<Finding>>> checks = List.of(Interception::checkPointcut,
 			Interception::checkProxy, LifecycleMethods::check, LazyResults::check, DataLoaders::check,
 			MessageCodes::check, AdviceOrder::check, ReadOnlyTransactions::check, ResponseObservers::check,
-			WaitTimes::check, oncePerClass(SelfCalls::check));
+			WaitTimes::check, FuturePropagation::check, ListenerConnections::check, EarlyProxies::check,
+			JobChecks::check, oncePerClass(SelfCalls::check));
 
-	public List<Finding> check(AuditedBean bean) {
+	@Override
+	public Stream<Finding> check(Application application) {
+		return application.beans().stream().flatMap((bean) -> check(bean).stream());
+	}
+
+	@Override
+	public Stream<Finding> checkLater(Application added) {
+		return check(added);
+	}
+
+	private List<Finding> check(AuditedBean bean) {
 		List<Finding> findings = new ArrayList<>();
-		for (Function<AuditedBean, Stream<Finding>> check : this.checks) {
-			try {
-				check.apply(bean).forEach(findings::add);
-			}
-			catch (TypeNotPresentException | LinkageError ex) {
-				logger.debug("Bean '{}' refers to a missing class and is not checked completely", bean.name(), ex);
-			}
-		}
+		this.checks.forEach((check) -> unlessUnloadable(bean.name(), () -> check.apply(bean).forEach(findings::add)));
 		return findings;
+	}
+
+	/**
+	 * Runs a step of the audit, unless the bean refers to a missing class. A lazy bean
+	 * can have such a class.
+	 */
+	public static void unlessUnloadable(String beanName, Runnable step) {
+		try {
+			step.run();
+		}
+		catch (TypeNotPresentException | LinkageError | IllegalStateException ex) {
+			if (ex instanceof IllegalStateException && !(ex.getCause() instanceof LinkageError)) {
+				throw ex;
+			}
+			logger.debug("Bean '{}' refers to a missing class and is not checked completely", beanName, ex);
+		}
 	}
 
 	private static Function<AuditedBean, Stream<Finding>> oncePerClass(Function<AuditedBean, List<Finding>> check) {

@@ -51,7 +51,7 @@ record BypassedLock(SymbolicLock needed, boolean onMethod, Call call, List<Symbo
 						+ " settings. If the lock is always held already, write LockContext.assertHeld(\"" + name
 						+ "\") before the call. If the call needs no lock, as in a fallback, move the body of the"
 						+ " locked method to a private method, and call that.",
-				definite, null);
+				definite ? Finding.Kind.ANNOTATION : Finding.Kind.WARNING, null);
 	}
 
 }

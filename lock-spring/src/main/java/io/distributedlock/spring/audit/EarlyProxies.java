@@ -1,10 +1,10 @@
 package io.distributedlock.spring.audit;
 
 import java.lang.reflect.Method;
-import java.util.List;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.stream.Stream;
 
+import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 
 import org.springframework.core.annotation.MergedAnnotation;
@@ -17,7 +17,7 @@ import org.springframework.util.StringUtils;
  * passes the object behind the proxy to the post-processors that register jobs and
  * message listeners.
  */
-public final class EarlyProxies {
+final class EarlyProxies {
 
 	private static final String MESSAGE_MAPPING = "org.springframework.messaging.handler.annotation.MessageMapping";
 
@@ -31,18 +31,14 @@ public final class EarlyProxies {
 	private EarlyProxies() {
 	}
 
-	/**
-	 * Finds the locked methods that Spring would call without the proxy.
-	 * @param beanName the name of the bean
-	 * @param locks the annotations of its class
-	 * @param scheduled selects the methods that the scheduler calls
-	 */
-	public static List<Finding> check(String beanName, List<MethodLock> locks, Predicate<Method> scheduled) {
-		return locks.stream()
+	static Stream<Finding> check(AuditedBean bean) {
+		return bean.locks()
+			.stream()
 			.map(MethodLock::operation)
-			.filter((operation) -> scheduled.test(operation.method()) || isMessageListener(operation.method()))
-			.map((operation) -> finding(beanName, operation))
-			.toList();
+			.filter((operation) -> bean.injectedEarly() && bean.advisor().isEnabled())
+			.filter((operation) -> JobChecks.isScheduled(operation.method(), bean.factory())
+					|| isMessageListener(operation.method()))
+			.map((operation) -> finding(bean.name(), operation));
 	}
 
 	private static boolean isMessageListener(Method method) {

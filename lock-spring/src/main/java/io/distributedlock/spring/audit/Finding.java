@@ -1,45 +1,53 @@
 package io.distributedlock.spring.audit;
 
-import java.util.Collection;
-import java.util.function.Function;
-import java.util.stream.Collectors;
-
+import io.distributedlock.spring.InvalidDistributedLockException;
+import io.distributedlock.spring.expression.InvalidExpression;
+import io.distributedlock.spring.lint.KeyNotes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reason why an annotation does not take effect.
+ * A mistake that the startup audit reports.
  *
- * @param location the affected class or method
+ * @param location the affected class, method or part of the setup
  * @param problem what is wrong
  * @param action the remedy
- * @param fatal whether it fails startup even if warnings are allowed
+ * @param kind what the finding concerns, and whether it fails startup
  * @param cause the exception that revealed it, if any
  */
-public record Finding(String location, String problem, String action, boolean fatal, @Nullable Throwable cause) {
+public record Finding(String location, String problem, String action, Kind kind, @Nullable Throwable cause) {
 
 	public static Finding error(String location, String problem, String action) {
-		return new Finding(location, problem, action, true, null);
+		return new Finding(location, problem, action, Kind.ANNOTATION, null);
 	}
 
 	public static Finding warning(String location, String problem, String action) {
-		return new Finding(location, problem, action, false, null);
+		return new Finding(location, problem, action, Kind.WARNING, null);
+	}
+
+	public static Finding setup(String location, String problem, String action) {
+		return new Finding(location, problem, action, Kind.SETUP, null);
 	}
 
 	/**
-	 * Returns the locations of findings on one line.
+	 * Describes an annotation that cannot be parsed.
 	 */
-	public static String locations(Collection<Finding> findings) {
-		return findings.stream().map(Finding::location).distinct().sorted().collect(Collectors.joining(", "));
+	public static Finding of(InvalidDistributedLockException ex) {
+		return (ex.getCause() instanceof InvalidExpression invalid)
+				? error(ex.location(), ex.problem(), KeyNotes.remedy(invalid)) : new Finding(ex.location(),
+						ex.problem(), ex.action(), Kind.ANNOTATION, (ex.getCause() != null) ? ex.getCause() : ex);
+	}
+
+	public boolean fatal() {
+		return this.kind != Kind.WARNING;
 	}
 
 	/**
-	 * Returns findings as a list in which each begins a new line.
+	 * A probable mistake in an annotation, a definite one, or one in the setup.
 	 */
-	public static String list(Collection<Finding> findings, Function<Finding, String> text) {
-		return findings.stream()
-			.map((finding) -> "%n - %s: %s".formatted(finding.location, text.apply(finding)))
-			.sorted()
-			.collect(Collectors.joining());
+	public enum Kind {
+
+		WARNING, ANNOTATION, SETUP
+
 	}
 
 }

@@ -1,7 +1,9 @@
 package io.distributedlock.spring.audit;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,43 +12,66 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import io.distributedlock.spring.expression.AnnotationProblem;
-import io.distributedlock.spring.method.KeyNotes.Subject;
+import io.distributedlock.spring.lint.KeyNotes;
+import io.distributedlock.spring.lint.KeyNotes.Subject;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.text.KeyForm;
 import io.distributedlock.text.Printable;
 
 /**
- * Finds names and keys that are valid, but probably do not lock what their author
- * intended.
+ * Finds invalid annotations, and names and keys that probably do not lock what their
+ * author intended.
  */
-public final class KeyChecks {
+public final class KeyChecks implements StartupCheck {
 
-	private KeyChecks() {
+	private final Map<LockOperation, Result> results = Collections.synchronizedMap(new IdentityHashMap<>());
+
+	@Override
+	public Stream<Finding> check(Application application) {
+		return Stream.concat(
+				application.classes().stream().flatMap((locked) -> locked.errors().stream()).map(Finding::of),
+				application.locks().flatMap((lock) -> inspect(lock.operation()).findings().stream()));
+	}
+
+	@Override
+	public Stream<Finding> checkLater(Application added) {
+		return check(added);
+	}
+
+	private Result inspect(LockOperation operation) {
+		Result result = this.results.get(operation);
+		if (result == null) {
+			try {
+				KeyNotes notes = KeyNotes.of(operation);
+				result = new Result(notes,
+						notes.warnings()
+							.stream()
+							.map((each) -> Finding.warning(operation.location(), each.problem(), each.action()))
+							.toList());
+			}
+			catch (AnnotationProblem ex) {
+				result = new Result(new KeyNotes(List.of(), List.of(), List.of()),
+						List.of(Finding.error(operation.location(), ex.problem(), ex.action())));
+			}
+			this.results.put(operation, result);
+		}
+		return result;
 	}
 
 	/**
-	 * Checks the locks of an application, each and together.
+	 * Finds the conflicts between the keys of single annotations.
 	 */
-	public static List<Finding> check(List<MethodLock> locks) {
-		return checkOperations(locks.stream().map(MethodLock::operation).toList());
-	}
-
-	/**
-	 * Checks the operations of single annotations, each and together.
-	 */
-	public static List<Finding> checkOperations(List<LockOperation> all) {
+	public List<Finding> compare(List<LockOperation> all) {
 		List<Finding> findings = new ArrayList<>();
 		Map<Subject, List<LockOperation>> bySubject = new LinkedHashMap<>();
 		Map<Usage, Map<KeyForm, List<LockOperation>>> byUsage = new LinkedHashMap<>();
 		for (LockOperation operation : all) {
-			for (AnnotationProblem warning : operation.notes().warnings()) {
-				findings.add(Finding.warning(operation.location(), warning.problem(), warning.action()));
-			}
+			KeyNotes notes = inspect(operation).notes();
 			// Duplicate checks of different methods must not reject each other's calls.
-			for (Subject subject : operation.keeps() ? List.<Subject>of() : operation.notes().subjects()) {
+			for (Subject subject : operation.keeps() ? List.<Subject>of() : notes.subjects()) {
 				bySubject.computeIfAbsent(subject, (key) -> new ArrayList<>()).add(operation);
 			}
-			for (KeyForm form : operation.notes().forms()) {
+			for (KeyForm form : notes.forms()) {
 				byUsage
 					.computeIfAbsent(new Usage(operation.name(), form.values()),
 							(key) -> new TreeMap<>(Comparator.comparing(KeyForm::kind)))
@@ -96,7 +121,7 @@ public final class KeyChecks {
 	}
 
 	private static Finding error(Stream<LockOperation> operations, String problem, String action) {
-		return new Finding(join(operations.map(LockOperation::location)), problem, action, true, null);
+		return Finding.error(join(operations.map(LockOperation::location)), problem, action);
 	}
 
 	private static String join(Stream<String> texts) {
@@ -104,6 +129,9 @@ public final class KeyChecks {
 	}
 
 	private record Usage(String name, int values) {
+	}
+
+	private record Result(KeyNotes notes, List<Finding> findings) {
 	}
 
 }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
+import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.SpringCalls;
 import org.jspecify.annotations.Nullable;
 

@@ -1,21 +1,19 @@
 package io.distributedlock.spring.audit;
 
-import java.util.List;
 import java.util.stream.Stream;
 
 import io.distributedlock.spring.connection.Classpath;
+import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.spring.transaction.AfterCommitListeners;
 import io.distributedlock.text.Printable;
 
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-
 /**
  * Rejects a locked after-commit listener with {@code REQUIRES_NEW} that would lose events
  * when its callers fill the connection pool.
  */
-public final class ListenerConnections {
+final class ListenerConnections {
 
 	private static final String MOVE_BODY = "Remove @Transactional from the listener, and move its body to a method of"
 			+ " another bean that has @Transactional without REQUIRES_NEW.";
@@ -24,28 +22,25 @@ public final class ListenerConnections {
 			+ " database or tenant than its caller, also add @Async to the listener and @EnableAsync to the"
 			+ " application. The listener must then select the database or tenant from the event.";
 
-	private final ConfigurableListableBeanFactory beans;
-
-	public ListenerConnections(ConfigurableListableBeanFactory beans) {
-		this.beans = beans;
+	private ListenerConnections() {
 	}
 
-	public List<Finding> check(Class<?> type, List<MethodLock> locks) {
-		return locks.stream()
+	static Stream<Finding> check(AuditedBean bean) {
+		return bean.locks()
+			.stream()
 			.map(MethodLock::operation)
-			.filter((operation) -> isListenerWithNewTransaction(operation, type))
-			.flatMap((operation) -> check(operation, type))
-			.toList();
+			.filter((operation) -> !bean.isUnfinished() && isListenerWithNewTransaction(operation, bean))
+			.flatMap((operation) -> check(operation, bean));
 	}
 
-	private boolean isListenerWithNewTransaction(LockOperation operation, Class<?> type) {
+	private static boolean isListenerWithNewTransaction(LockOperation operation, AuditedBean bean) {
 		return Classpath.JDBC && operation.style() == MethodStyle.BLOCKING
-				&& AfterCommitListeners.isListener(operation.method(), type, this.beans)
-				&& new TransactionAttributes().requiresNew(operation.method(), type);
+				&& AfterCommitListeners.isListener(operation.method(), bean.type(), bean.factory())
+				&& new TransactionAttributes().requiresNew(operation.method(), bean.type());
 	}
 
-	private Stream<Finding> check(LockOperation operation, Class<?> type) {
-		String reason = AfterCommitListeners.reasonForSecondConnection(operation.method(), type, this.beans);
+	private static Stream<Finding> check(LockOperation operation, AuditedBean bean) {
+		String reason = AfterCommitListeners.reasonForSecondConnection(operation.method(), bean.type(), bean.factory());
 		if (reason == null) {
 			return Stream.empty();
 		}

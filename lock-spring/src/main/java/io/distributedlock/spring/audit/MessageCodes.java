@@ -2,6 +2,7 @@ package io.distributedlock.spring.audit;
 
 import java.util.stream.Stream;
 
+import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.UserMessage;
 import io.distributedlock.text.Printable;

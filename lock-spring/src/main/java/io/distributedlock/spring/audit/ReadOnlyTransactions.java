@@ -5,6 +5,7 @@ import java.util.stream.Stream;
 
 import io.distributedlock.LockMode;
 import io.distributedlock.spring.connection.Classpath;
+import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.text.Printable;
 

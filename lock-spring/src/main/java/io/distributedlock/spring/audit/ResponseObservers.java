@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 import io.distributedlock.spring.connection.Classpath;
+import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.ReturnTypes;
 import io.distributedlock.text.Printable;

@@ -23,6 +23,7 @@ import io.distributedlock.spring.audit.MethodInterpreter.Call;
 import io.distributedlock.spring.audit.Value.Expression;
 import io.distributedlock.spring.audit.Value.Instance;
 import io.distributedlock.spring.audit.Value.Known;
+import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.SpringCalls;
 import io.distributedlock.text.Printable;

@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
+import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.text.Printable;
 

@@ -3,7 +3,7 @@ package io.distributedlock.spring.expression;
 /**
  * What is wrong with one attribute; whoever reads the annotation adds where it is.
  */
-public final class AnnotationProblem extends RuntimeException {
+public sealed class AnnotationProblem extends RuntimeException permits InvalidExpression {
 
 	private static final long serialVersionUID = 1L;
 

@@ -3,7 +3,7 @@ package io.distributedlock.spring.expression;
 /**
  * The attributes of the annotation that contain expressions.
  */
-enum Attribute {
+public enum Attribute {
 
 	KEY("key"), LOCK_ALL("lockAll"), CONDITION("condition");
 
@@ -16,7 +16,7 @@ enum Attribute {
 	/**
 	 * Returns the Java source code that sets this attribute.
 	 */
-	String assign(String text) {
+	public String assign(String text) {
 		return this.name + " = \"" + text.replace("\\", "\\\\").replace("\"", "\\\"") + "\"";
 	}
 

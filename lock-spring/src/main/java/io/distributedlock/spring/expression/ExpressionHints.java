@@ -3,6 +3,7 @@ package io.distributedlock.spring.expression;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -57,7 +58,8 @@ public final class ExpressionHints {
 	private void register(Function<String, LockExpression> parser, String... texts) {
 		for (String text : texts) {
 			try {
-				parser.apply(text).analysis().types().forEach(this::registerMembers);
+				Optional.ofNullable(parser.apply(text).analysis().check())
+					.ifPresent((check) -> check.types().forEach(this::registerMembers));
 			}
 			catch (AnnotationProblem ex) {
 				// The attribute is empty, or the application reports it at startup.

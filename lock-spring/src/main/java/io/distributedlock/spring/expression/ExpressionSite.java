@@ -38,7 +38,7 @@ public record ExpressionSite(Method method, Class<?> targetClass, MethodVariable
 				confirmation);
 	}
 
-	boolean isScheduled() {
+	public boolean isScheduled() {
 		return !AnnotatedElementUtils.findMergedRepeatableAnnotations(this.method, Scheduled.class).isEmpty();
 	}
 

@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 /**
  * The lexical rules for plain text, placeholders and templates.
  */
-final class ExpressionText {
+public final class ExpressionText {
 
 	private static final Pattern PLAIN = Pattern.compile("[^#@'\"()\\[\\]{}]*");
 
@@ -18,11 +18,11 @@ final class ExpressionText {
 	private ExpressionText() {
 	}
 
-	static boolean isPlain(String text) {
+	public static boolean isPlain(String text) {
 		return PLAIN.matcher(text).matches();
 	}
 
-	static String quote(String text) {
+	public static String quote(String text) {
 		return "'" + text.replace("'", "''") + "'";
 	}
 
@@ -73,7 +73,7 @@ final class ExpressionText {
 	 * Splits a template into text, placeholders and the expressions between
 	 * <code>#{</code> and <code>}</code>. An opening without an end stays text.
 	 */
-	static List<Segment> segments(String template) {
+	public static List<Segment> segments(String template) {
 		List<Segment> segments = new ArrayList<>();
 		int start = 0;
 		int at = 0;
@@ -97,7 +97,7 @@ final class ExpressionText {
 	 * Returns the concatenation that is equivalent to a template.
 	 * @param placeholders returns the SpEL for a placeholder
 	 */
-	static String concatenate(List<Segment> segments, UnaryOperator<String> placeholders) {
+	public static String concatenate(List<Segment> segments, UnaryOperator<String> placeholders) {
 		if (segments.size() == 1 && segments.get(0).kind() == Kind.EXPRESSION) {
 			return segments.get(0).text();
 		}
@@ -110,13 +110,13 @@ final class ExpressionText {
 		return source.startsWith("'") ? source : "'' + " + source;
 	}
 
-	enum Kind {
+	public enum Kind {
 
 		TEXT, PLACEHOLDER, EXPRESSION
 
 	}
 
-	record Segment(Kind kind, String text) {
+	public record Segment(Kind kind, String text) {
 	}
 
 }

@@ -71,7 +71,7 @@ public final class KeyBeans {
 	/**
 	 * Returns whether a converter for a type may exist, without creating any.
 	 */
-	boolean mayConvert(Class<?> type) {
+	public boolean mayConvert(Class<?> type) {
 		return namesOf(LockKeyConverter.class).stream()
 			.map(this::convertedType)
 			.anyMatch((converted) -> converted.isAssignableFrom(type) || type.isAssignableFrom(converted));

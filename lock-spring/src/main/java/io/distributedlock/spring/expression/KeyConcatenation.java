@@ -45,7 +45,7 @@ import org.springframework.util.ObjectUtils;
  * operator would, and checks that text. Compiled expressions would bypass it, but
  * {@link LockExpressionParser} disables compilation.
  */
-final class KeyConcatenation implements TypeConverter {
+public final class KeyConcatenation implements TypeConverter {
 
 	// The default converter of this context differs between Spring versions.
 	static final TypeConverter STANDARD = SimpleEvaluationContext.forReadOnlyDataBinding().build().getTypeConverter();
@@ -78,11 +78,11 @@ final class KeyConcatenation implements TypeConverter {
 			.anyMatch((call) -> !KeyCalls.IGNORE_ORDER.contains(((MethodReference) call).getName()));
 	}
 
-	static Stream<SpelNode> nodes(SpelNode node) {
+	public static Stream<SpelNode> nodes(SpelNode node) {
 		return Stream.concat(Stream.of(node), children(node).stream().flatMap(KeyConcatenation::nodes));
 	}
 
-	static List<SpelNode> children(SpelNode node) {
+	public static List<SpelNode> children(SpelNode node) {
 		return IntStream.range(0, node.getChildCount()).mapToObj(node::getChild).toList();
 	}
 
@@ -323,6 +323,16 @@ final class KeyConcatenation implements TypeConverter {
 		if (unordered != null && value instanceof List<?> list && list.stream().distinct().count() > 1) {
 			sources.put(list, unordered);
 		}
+	}
+
+	/**
+	 * Returns the expression that a final projection applies to each element.
+	 * @return the expression, or null if there is no such projection
+	 */
+	public static @Nullable SpelNode projected(SpelNode expression) {
+		return (expression instanceof CompoundExpression
+				&& expression.getChild(expression.getChildCount() - 1) instanceof Projection projection)
+						? projection.getChild(0) : null;
 	}
 
 }

@@ -3,7 +3,6 @@ package io.distributedlock.spring.expression;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 
 import io.distributedlock.spring.expression.LockExpression.Analysis;
 import io.distributedlock.spring.expression.LockExpression.Evaluator;
@@ -61,7 +60,7 @@ public final class KeyGenerators {
 
 	private static LockExpression expression(String name, ExpressionSite site, Evaluator evaluator) {
 		return new LockExpression("keyGenerator " + name, site, evaluator,
-				new Analysis(null, -1, "", false, List.of(), Set.of(), List.of()));
+				new Analysis(null, -1, "", false, null, null));
 	}
 
 }

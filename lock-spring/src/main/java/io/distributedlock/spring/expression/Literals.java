@@ -9,12 +9,12 @@ import org.springframework.expression.spel.ast.StringLiteral;
 /**
  * Reads the quoted text of an expression.
  */
-final class Literals {
+public final class Literals {
 
 	private Literals() {
 	}
 
-	static String valueOf(SpelNode literal) {
+	public static String valueOf(SpelNode literal) {
 		return String.valueOf(((StringLiteral) literal).getLiteralValue().getValue());
 	}
 

@@ -1,14 +1,12 @@
 package io.distributedlock.spring.expression;
 
-import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 
-import io.distributedlock.text.KeyForm;
 import io.distributedlock.text.KeyText.UnusableValueException;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.expression.EvaluationException;
+import org.springframework.expression.spel.SpelNode;
 
 /**
  * One expression of an annotation, parsed and checked. Expression text comes from
@@ -99,12 +97,11 @@ public final class LockExpression {
 	 * @param argument the index of the argument that is the whole expression, or -1
 	 * @param prefix the literal text that each value starts with, possibly empty
 	 * @param plain whether the expression is plain text, which is then the prefix
-	 * @param warnings the findings that do not fail startup
-	 * @param types the declared types whose members the expression uses
-	 * @param forms the lists and records that the values are known to be
+	 * @param ast the syntax tree, or null for plain text and a key generator
+	 * @param check the declared types of that tree
 	 */
-	public record Analysis(@Nullable String source, int argument, String prefix, boolean plain,
-			List<AnnotationProblem> warnings, Set<Class<?>> types, List<KeyForm> forms) {
+	public record Analysis(@Nullable String source, int argument, String prefix, boolean plain, @Nullable SpelNode ast,
+			@Nullable ExpressionCheck check) {
 	}
 
 	@FunctionalInterface

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record LockExpressionRoot(Method method, @Nullable Object target, Class<?> targetType, @Nullable Object[] args) {
 
-	static final Set<String> PROPERTIES = Set.of("methodName", "targetClass", "args", "method", "target");
+	public static final Set<String> PROPERTIES = Set.of("methodName", "targetClass", "args", "method", "target");
 
 	public String methodName() {
 		return this.method.getName();

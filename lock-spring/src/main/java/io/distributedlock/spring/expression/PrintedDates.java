@@ -13,7 +13,7 @@ import org.springframework.expression.spel.ast.OpPlus;
  * The rule for a {@link Date} in the text of a key. Its {@code toString()} depends on the
  * time zone of the JVM, so two instances could get different locks.
  */
-final class PrintedDates {
+public final class PrintedDates {
 
 	private static final Pattern TIME = Pattern.compile(" \\d\\d:\\d\\d:\\d\\d");
 
@@ -28,7 +28,7 @@ final class PrintedDates {
 	/**
 	 * Returns the operands of concatenations that are declared as dates.
 	 */
-	static List<SpelNode> findDeclared(SpelNode expression, ExpressionCheck check, KeyBeans beans) {
+	public static List<SpelNode> findDeclared(SpelNode expression, ExpressionCheck check, KeyBeans beans) {
 		return KeyConcatenation.nodes(expression)
 			.filter(OpPlus.class::isInstance)
 			.flatMap((plus) -> KeyConcatenation.children(plus).stream())

@@ -25,7 +25,7 @@ import org.springframework.util.StringUtils;
 /**
  * What the declared type of a value reveals at startup.
  */
-final class StaticTypes {
+public final class StaticTypes {
 
 	private StaticTypes() {
 	}
@@ -33,7 +33,7 @@ final class StaticTypes {
 	/**
 	 * Returns whether the values of a type usually belong to a subtype.
 	 */
-	static boolean isOpen(Class<?> type) {
+	public static boolean isOpen(Class<?> type) {
 		return type == Object.class
 				|| (Modifier.isAbstract(type.getModifiers()) && !type.isArray() && !type.isPrimitive());
 	}
@@ -42,7 +42,7 @@ final class StaticTypes {
 	 * Returns the type of a public property or field.
 	 * @return the type, or null if there is no such property
 	 */
-	static @Nullable ResolvableType property(Class<?> type, String name) {
+	public static @Nullable ResolvableType property(Class<?> type, String name) {
 		String suffix = StringUtils.capitalize(name);
 		for (String candidate : List.of("get" + suffix, "get" + name, "is" + suffix, name)) {
 			for (Method method : type.getMethods()) {
@@ -65,7 +65,7 @@ final class StaticTypes {
 	/**
 	 * Returns the readable properties of an application class, the likeliest id first.
 	 */
-	static List<String> properties(Class<?> type) {
+	public static List<String> properties(Class<?> type) {
 		if (KeyText.isScalar(type) || type.isArray() || type.getName().startsWith("java.")) {
 			return List.of();
 		}
@@ -87,7 +87,7 @@ final class StaticTypes {
 	/**
 	 * Returns the element type of an array or {@code Iterable}, or null for other types.
 	 */
-	static @Nullable ResolvableType element(ResolvableType type) {
+	public static @Nullable ResolvableType element(ResolvableType type) {
 		if (type.isArray()) {
 			return type.getComponentType();
 		}
@@ -98,7 +98,7 @@ final class StaticTypes {
 	 * Finds a class that keeps the values of a type from being a part of a key.
 	 * @return the type itself or that of a value in it, or null if there is none
 	 */
-	static @Nullable Class<?> findUnusable(ResolvableType type, KeyBeans beans) {
+	public static @Nullable Class<?> findUnusable(ResolvableType type, KeyBeans beans) {
 		try {
 			return findUnusable(type, beans, new HashSet<>());
 		}

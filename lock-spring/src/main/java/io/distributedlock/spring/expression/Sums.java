@@ -25,9 +25,9 @@ import org.springframework.util.ClassUtils;
  * numbers. A sum with a literal, or one that is used in further arithmetic, is
  * deliberate.
  */
-final class Sums {
+public final class Sums {
 
-	static final String PROBLEM = "adds two numbers, so 1 and 2 would have the same lock as 2 and 1.";
+	public static final String PROBLEM = "adds two numbers, so 1 and 2 would have the same lock as 2 and 1.";
 
 	private static final Set<String> PRINTING = Set.of("valueOf", "toString", "format", "formatted", "concat",
 			"append");
@@ -41,11 +41,11 @@ final class Sums {
 	// The candidates that every call evaluates, which are checked with their values.
 	private final List<SpelNode> evaluated;
 
-	Sums(SpelNode expression, ExpressionCheck check) {
+	public Sums(SpelNode expression, ExpressionCheck check) {
 		this.expression = expression;
 		this.check = check;
 		collect(expression);
-		SpelNode projected = DeclaredForms.projected(expression);
+		SpelNode projected = KeyConcatenation.projected(expression);
 		this.evaluated = this.candidates.stream()
 			.filter((sum) -> concatenates((projected != null) ? projected : expression, sum))
 			.toList();
@@ -94,14 +94,14 @@ final class Sums {
 	/**
 	 * Returns whether the declared types show a sum.
 	 */
-	boolean isDeclared() {
+	public boolean isDeclared() {
 		return this.candidates.stream().anyMatch((sum) -> isNumber(sum.getChild(0)) && isNumber(sum.getChild(1)));
 	}
 
 	/**
 	 * Returns the source with a separator between the operands of each sum.
 	 */
-	String separated(String source) {
+	public String separated(String source) {
 		StringBuilder separated = new StringBuilder(source);
 		KeyConcatenation.nodes(this.expression)
 			.filter((node) -> node.getChildCount() == 2 && !(node.getChild(1) instanceof Literal)
@@ -132,7 +132,7 @@ final class Sums {
 	}
 
 	private boolean isSum(SpelNode sum, @Nullable Object result, EvaluationContext context) {
-		if (DeclaredForms.projected(this.expression) != null) {
+		if (KeyConcatenation.projected(this.expression) != null) {
 			Collection<?> keys = UnstableText.elements(result);
 			return keys != null && keys.stream().anyMatch(Number.class::isInstance);
 		}

@@ -16,7 +16,7 @@ import org.springframework.scheduling.support.CronExpression;
  * @param cron the expression
  * @param zone the time zone of the expression
  */
-record CronSchedule(CronExpression cron, ZoneId zone) implements Schedule {
+public record CronSchedule(CronExpression cron, ZoneId zone) implements Schedule {
 
 	/** A shorter pause between two days belongs to a schedule that runs all day. */
 	private static final Duration DAILY_PAUSE = Duration.ofHours(12);
@@ -34,7 +34,7 @@ record CronSchedule(CronExpression cron, ZoneId zone) implements Schedule {
 	 * of a later day. Further triggers of a day are retries. Days that are not separated
 	 * by a long pause have no such interval.
 	 */
-	Stream<Duration> dailyIntervals() {
+	public Stream<Duration> dailyIntervals() {
 		Stream.Builder<Duration> intervals = Stream.builder();
 		LocalDate today = LocalDate.now(this.zone);
 		ZonedDateTime first = firstAfter(today);

@@ -6,14 +6,13 @@ import java.util.function.Supplier;
 
 import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.InvalidDistributedLockException;
-import io.distributedlock.spring.audit.Finding;
-import io.distributedlock.spring.audit.MethodLock;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.scope.ScopedObject;
 import org.springframework.aop.support.NameMatchMethodPointcutAdvisor;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -23,6 +22,7 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextAware;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import org.springframework.util.ClassUtils;
@@ -82,16 +82,8 @@ public final class JobDetector implements BeanPostProcessor, SmartInitializingSi
 
 	@Override
 	public Object postProcessBeforeInitialization(Object bean, String beanName) {
-		List<MethodLock> locks = scheduledLocks(bean);
-		if (this.jobs.hasStarted()) {
-			// The audit would reject this bean only after its tasks have been scheduled.
-			List<Finding> findings = JobChecks.check(locks, this.beanFactory);
-			if (!findings.isEmpty()) {
-				Finding first = findings.getFirst();
-				throw new InvalidDistributedLockException(first.location(), first.problem(), first.action(), null);
-			}
-		}
-		find(bean, beanName, locks).forEach((job) -> this.jobs.add(job, TriggeredCall.withoutProxies(bean)));
+		find(bean, beanName, scheduledLocks(bean))
+			.forEach((job) -> this.jobs.add(job, TriggeredCall.withoutProxies(bean)));
 		return bean;
 	}
 
@@ -152,7 +144,7 @@ public final class JobDetector implements BeanPostProcessor, SmartInitializingSi
 	// other starters, which may set the scheduler. Injection by type does not see it.
 	@Override
 	public void afterSingletonsInstantiated() {
-		if (JobChecks.isSchedulingEnabled(this.beanFactory)) {
+		if (isSchedulingEnabled(this.beanFactory)) {
 			RootBeanDefinition configurer = new RootBeanDefinition(SchedulingConfigurer.class, () -> this::configure);
 			configurer.setAutowireCandidate(false);
 			configurer.setRole(BeanDefinition.ROLE_INFRASTRUCTURE);
@@ -176,6 +168,11 @@ public final class JobDetector implements BeanPostProcessor, SmartInitializingSi
 		return new InvalidDistributedLockException(job.location(),
 				cause + ", so every instance would run each trigger.",
 				remedy + " If every instance should run the job, set runOn = RunOn.EVERY_INSTANCE.", null);
+	}
+
+	// The name of this bean differs between Spring 6 and 7.
+	public static boolean isSchedulingEnabled(ListableBeanFactory beans) {
+		return beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, false, false).length > 0;
 	}
 
 }

@@ -2,8 +2,6 @@ package io.distributedlock.spring.job;
 
 import java.util.List;
 
-import io.distributedlock.spring.audit.MethodLock;
-
 /**
  * Provides the parsed annotations of beans.
  */

@@ -24,7 +24,7 @@ import org.springframework.util.StringValueResolver;
 /**
  * The resolved attributes of one {@code @Scheduled}.
  */
-sealed interface Schedule permits CronSchedule, Schedule.Interval, Schedule.OneTime {
+public sealed interface Schedule permits CronSchedule, Schedule.Interval, Schedule.OneTime {
 
 	/**
 	 * Returns the text that identifies the schedule in the key of a marker.

@@ -10,7 +10,6 @@ import java.util.stream.Stream;
 
 import io.distributedlock.LockMode;
 import io.distributedlock.spring.RunOn;
-import io.distributedlock.spring.audit.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
 
@@ -22,9 +21,9 @@ import org.springframework.beans.factory.config.ConfigurableBeanFactory;
  * @param locks its annotations
  * @param schedules its schedules that are enabled
  */
-record ScheduledMethod(List<MethodLock> locks, List<Schedule> schedules) {
+public record ScheduledMethod(List<MethodLock> locks, List<Schedule> schedules) {
 
-	static Stream<ScheduledMethod> in(List<MethodLock> locks, ConfigurableBeanFactory beans) {
+	public static Stream<ScheduledMethod> in(List<MethodLock> locks, ConfigurableBeanFactory beans) {
 		return locks.stream()
 			.filter((lock) -> lock.operation().scheduled())
 			.collect(Collectors.groupingBy((lock) -> lock.operation().method()))
@@ -34,7 +33,7 @@ record ScheduledMethod(List<MethodLock> locks, List<Schedule> schedules) {
 			.filter((method) -> !method.schedules().isEmpty());
 	}
 
-	Rule rule() {
+	public Rule rule() {
 		List<RunOn> declared = declaredRunOn();
 		if (!declared.isEmpty()) {
 			return declared.contains(RunOn.ONE_INSTANCE) ? Rule.ONE_INSTANCE : Rule.EVERY_INSTANCE;
@@ -55,7 +54,7 @@ record ScheduledMethod(List<MethodLock> locks, List<Schedule> schedules) {
 		return isBlocking() && repeats() && (rule() == Rule.ONE_INSTANCE || rule() == Rule.EVERY_INSTANCE);
 	}
 
-	List<RunOn> declaredRunOn() {
+	public List<RunOn> declaredRunOn() {
 		return this.locks.stream().map(MethodLock::runOn).filter((each) -> each != RunOn.DEFAULT).distinct().toList();
 	}
 
@@ -63,67 +62,67 @@ record ScheduledMethod(List<MethodLock> locks, List<Schedule> schedules) {
 		return this.locks.stream().map(MethodLock::operation).toList();
 	}
 
-	String location() {
+	public String location() {
 		return operations().getFirst().location();
 	}
 
-	boolean repeats() {
+	public boolean repeats() {
 		return !this.schedules.stream().allMatch(Schedule.OneTime.class::isInstance);
 	}
 
-	boolean hasOneTimeSchedule() {
+	public boolean hasOneTimeSchedule() {
 		return this.schedules.stream().anyMatch(Schedule.OneTime.class::isInstance);
 	}
 
-	boolean hasEqualIntervals() {
+	public boolean hasEqualIntervals() {
 		List<Schedule> intervals = this.schedules.stream().filter(Schedule.Interval.class::isInstance).toList();
 		return Set.copyOf(intervals).size() < intervals.size();
 	}
 
-	boolean hasInterval() {
+	public boolean hasInterval() {
 		return this.schedules.stream().anyMatch(Schedule.Interval.class::isInstance);
 	}
 
-	Stream<CronSchedule> cronSchedules() {
+	public Stream<CronSchedule> cronSchedules() {
 		return this.schedules.stream().filter(CronSchedule.class::isInstance).map(CronSchedule.class::cast);
 	}
 
-	boolean isBlocking() {
+	public boolean isBlocking() {
 		return operations().getFirst().style() == MethodStyle.BLOCKING;
 	}
 
-	boolean hasExplicitWaitTime() {
+	public boolean hasExplicitWaitTime() {
 		return this.locks.stream().anyMatch(MethodLock::explicitWaitTime);
 	}
 
 	/**
 	 * Returns the shortest wait time of the locks, which applies to a call.
 	 */
-	Duration waitTime() {
+	public Duration waitTime() {
 		return operations().stream()
 			.map((lock) -> Objects.requireNonNull(lock.settings().waitTime()))
 			.min(Comparator.naturalOrder())
 			.orElseThrow();
 	}
 
-	Duration maxHold() {
+	public Duration maxHold() {
 		return Objects.requireNonNull(operations().getFirst().settings().maxHold());
 	}
 
-	Stream<LockOperation> exclusiveLocks() {
+	public Stream<LockOperation> exclusiveLocks() {
 		return operations().stream()
 			.filter((lock) -> lock.mode() == LockMode.WRITE && Objects.equals(lock.settings().permits(), 1));
 	}
 
-	static boolean hasOwnPeriod(MethodLock lock) {
+	public static boolean hasOwnPeriod(MethodLock lock) {
 		return lock.operation().keeps() || (lock.explicitMinHold() && !minHold(lock.operation()).isZero());
 	}
 
-	static Duration minHold(LockOperation lock) {
+	public static Duration minHold(LockOperation lock) {
 		return Objects.requireNonNullElse(lock.settings().minHold(), Duration.ZERO);
 	}
 
-	enum Rule {
+	public enum Rule {
 
 		/** One instance runs each trigger or interval. */
 		ONE_INSTANCE,

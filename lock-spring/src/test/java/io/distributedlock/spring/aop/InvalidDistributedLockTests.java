@@ -15,6 +15,10 @@ import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.spring.OnFailure;
 import io.distributedlock.spring.OnLost;
+import io.distributedlock.spring.audit.Application;
+import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.audit.KeyChecks;
+import io.distributedlock.spring.lint.KeyNotes;
 import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -47,8 +51,16 @@ class InvalidDistributedLockTests {
 		return new LockOperationSource(new LockOperationParser(() -> settings, (text) -> text, () -> null));
 	}
 
+	private void audit(Class<?> type) {
+		new KeyChecks().check(new Application(List.of(), List.of(this.source.inspect(type))))
+			.filter(Finding::fatal)
+			.forEach((finding) -> {
+				throw TestParser.failure(finding);
+			});
+	}
+
 	private void assertRefused(Class<?> type, String method, String problem, String action) {
-		assertThatExceptionOfType(InvalidDistributedLockException.class).isThrownBy(() -> this.source.findAll(type))
+		assertThatExceptionOfType(InvalidDistributedLockException.class).isThrownBy(() -> audit(type))
 			.satisfies((ex) -> {
 				assertThat(ex.location()).isEqualTo(type.getName() + "." + method);
 				assertThat(ex.problem()).contains(problem);
@@ -639,7 +651,7 @@ class InvalidDistributedLockTests {
 	@Test
 	void amountsAreToldToBeTwoLocksIfTheirZerosDiffer() {
 		assertThat(this.source.findAll(Amounts.class)).hasSize(2)
-			.flatMap((lock) -> lock.operation().notes().warnings())
+			.flatMap((lock) -> KeyNotes.of(lock.operation()).warnings())
 			.singleElement()
 			.satisfies((warning) -> assertThat(warning.problem() + warning.action())
 				.contains("42 and 42.00 are different", "key = \"#amount.stripTrailingZeros().toPlainString()\""));

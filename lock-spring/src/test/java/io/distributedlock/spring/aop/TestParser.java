@@ -3,7 +3,11 @@ package io.distributedlock.spring.aop;
 import java.lang.reflect.Method;
 
 import io.distributedlock.spring.DistributedLock;
+import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.spring.aop.LockAnnotations.Placement;
+import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.expression.AnnotationProblem;
+import io.distributedlock.spring.lint.KeyNotes;
 import io.distributedlock.spring.method.LockOperation;
 
 import org.springframework.beans.factory.BeanFactory;
@@ -11,7 +15,7 @@ import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.util.StringValueResolver;
 
 /**
- * Parses annotations for the tests of other packages.
+ * Parses annotations and checks their keys, for the tests of other packages.
  */
 public final class TestParser {
 
@@ -22,7 +26,21 @@ public final class TestParser {
 	}
 
 	public LockOperation parse(MergedAnnotation<DistributedLock> annotation, Method method, Class<?> targetClass) {
-		return this.parser.parse(new Placement(annotation, method), method, targetClass);
+		try {
+			LockOperation operation = this.parser.parse(new Placement(annotation, method), method, targetClass);
+			KeyNotes.of(operation);
+			return operation;
+		}
+		catch (InvalidDistributedLockException ex) {
+			throw failure(Finding.of(ex));
+		}
+		catch (AnnotationProblem ex) {
+			throw failure(Finding.error(LockOperation.describe(method, targetClass), ex.problem(), ex.action()));
+		}
+	}
+
+	static InvalidDistributedLockException failure(Finding finding) {
+		return new InvalidDistributedLockException(finding.location(), finding.problem(), finding.action(), null);
 	}
 
 }

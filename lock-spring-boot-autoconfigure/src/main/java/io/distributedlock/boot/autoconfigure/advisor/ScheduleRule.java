@@ -10,7 +10,7 @@ import io.distributedlock.boot.autoconfigure.properties.Times;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.spring.aop.DeclaredLock;
 import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
-import io.distributedlock.spring.job.JobChecks;
+import io.distributedlock.spring.audit.JobChecks;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.scheduling.config.CronTask;

@@ -1,6 +1,5 @@
 /**
- * The properties of the startup audit of {@code @DistributedLock}. Internal: not for
- * applications.
+ * The runner and the properties of the startup audit. Internal: not for applications.
  */
 @NullMarked
 package io.distributedlock.boot.autoconfigure.audit;

@@ -5,8 +5,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
+import io.distributedlock.spring.audit.Application;
+import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.store.redis.startup.Transports;
 import org.jspecify.annotations.Nullable;
 
@@ -42,23 +43,23 @@ final class CacheClearingCheck extends RedisStoreCheck {
 	}
 
 	@Override
-	public void start() {
+	public Stream<Finding> check(Application application) {
 		LockConnection locks = this.locks;
-		if (locks == null || !isCacheSupportPresent(this.beans.getBeanClassLoader()) || !isStoreUsed()) {
-			return;
+		if (locks == null || !isCacheSupportPresent(this.beans.getBeanClassLoader()) || !isStoreUsed(application)) {
+			return Stream.empty();
 		}
-		for (CacheClearing clearing : CacheClearing.findAll(this.beans)) {
-			if (matchesAllLocks(clearing.pattern()) && locks.sharesDatabaseWith(clearing.connectionFactory())) {
-				throw failure(clearing, locks.source());
-			}
-		}
+		return CacheClearing.findAll(this.beans)
+			.stream()
+			.filter((clearing) -> matchesAllLocks(clearing.pattern())
+					&& locks.sharesDatabaseWith(clearing.connectionFactory()))
+			.map((clearing) -> finding(clearing, locks.source()));
 	}
 
 	private boolean matchesAllLocks(String pattern) {
 		return pattern.endsWith("*") && PatternMatchUtils.simpleMatch(pattern, this.properties.redis().prefix());
 	}
 
-	private LockStoreSetupException failure(CacheClearing clearing, ConnectionSource source) {
+	private Finding finding(CacheClearing clearing, ConnectionSource source) {
 		String cache = (clearing.cache() != null) ? "the cache '" + clearing.cache() + "'" : "a cache";
 		String prefixes = clearing.pattern().equals("*")
 				? "Enable cache key prefixes: remove spring.cache.redis.use-key-prefix=false, disableKeyPrefix(), or"
@@ -67,7 +68,7 @@ final class CacheClearingCheck extends RedisStoreCheck {
 						+ "' does not start with it.";
 		String location = (source == ConnectionSource.BEAN) ? "in the @LockRedisConnectionFactory bean"
 				: "with " + DedicatedRedis.URL + "=redis://host:port/database";
-		return new LockStoreSetupException(
+		return Finding.setup(clearing.manager(),
 				"Clearing " + cache + " of the cache manager '" + clearing.manager() + "' would delete all locks, so"
 						+ " two callers could hold the same lock. The cache uses the Redis database of the locks, and"
 						+ " clearing it deletes all keys that match '" + clearing.pattern() + "'.",

@@ -2,15 +2,15 @@ package io.distributedlock.boot.autoconfigure.redis;
 
 import io.distributedlock.LockInspector;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
+import io.distributedlock.spring.audit.Application;
+import io.distributedlock.spring.audit.StartupCheck;
 
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.context.SmartLifecycle;
 
 /**
- * A startup check of the Redis store. It runs in the first lifecycle phase, when the
- * annotated locks are known and no request is served yet.
+ * A startup check of the Redis store.
  */
-abstract class RedisStoreCheck implements SmartLifecycle {
+abstract class RedisStoreCheck implements StartupCheck {
 
 	private static final String STORE = "redis";
 
@@ -24,28 +24,15 @@ abstract class RedisStoreCheck implements SmartLifecycle {
 	}
 
 	// The store also exists if the application has Redis only for other purposes.
-	final boolean isStoreUsed() {
+	final boolean isStoreUsed(Application application) {
 		LockInspector inspector = this.beans.getBeanProvider(LockInspector.class).getIfUnique();
 		if (inspector == null) {
 			return false;
 		}
 		return inspector.stores().indexOf(STORE) == 0
 				|| this.properties.locks().values().stream().anyMatch((lock) -> STORE.equalsIgnoreCase(lock.store()))
+				|| application.locks().anyMatch((lock) -> STORE.equalsIgnoreCase(lock.operation().settings().store()))
 				|| inspector.settingsInForce().values().stream().anyMatch((lock) -> STORE.equals(lock.store()));
-	}
-
-	@Override
-	public void stop() {
-	}
-
-	@Override
-	public boolean isRunning() {
-		return false;
-	}
-
-	@Override
-	public int getPhase() {
-		return Integer.MIN_VALUE;
 	}
 
 }

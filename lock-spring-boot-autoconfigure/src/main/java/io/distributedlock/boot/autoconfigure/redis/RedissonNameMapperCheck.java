@@ -2,8 +2,9 @@ package io.distributedlock.boot.autoconfigure.redis;
 
 import java.util.stream.Stream;
 
-import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
+import io.distributedlock.spring.audit.Application;
+import io.distributedlock.spring.audit.Finding;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -36,22 +37,19 @@ final class RedissonNameMapperCheck extends RedisStoreCheck {
 	}
 
 	@Override
-	public void start() {
+	public Stream<Finding> check(Application application) {
 		ClassLoader loader = this.beans.getBeanClassLoader();
 		if (!this.enabled || this.environment.containsProperty(PREFIX) || !ClassUtils.isPresent(CLIENT, loader)) {
-			return;
+			return Stream.empty();
 		}
-		for (String name : this.beans.getBeanNamesForType(ClassUtils.resolveClassName(CLIENT, loader), false, false)) {
-			if (isStoreUsed() && hasNameMapper(call(this.beans.getBean(name), "getConfig"))) {
-				throw new LockStoreSetupException("The NameMapper of the Redisson client '" + name
-						+ "' does not apply to distributed locks, so"
-						+ " environments or tenants that share this Redis would block each other's calls and jobs.",
-						"Set " + PREFIX
-								+ " to a different value in each environment, such as \"prod:lock:\", and declare a"
-								+ " LockTenantResolver bean to separate tenants. Both change the keys, so stop running"
-								+ " instances first. To keep the current keys, set " + PREFIX + " to \"lock:\".");
-			}
-		}
+		return Stream.of(this.beans.getBeanNamesForType(ClassUtils.resolveClassName(CLIENT, loader), false, false))
+			.filter((name) -> isStoreUsed(application) && hasNameMapper(call(this.beans.getBean(name), "getConfig")))
+			.map((name) -> Finding.setup(name,
+					"The NameMapper of the Redisson client '" + name + "' does not apply to distributed locks, so"
+							+ " environments or tenants that share this Redis would block each other's calls and jobs.",
+					"Set " + PREFIX + " to a different value in each environment, such as \"prod:lock:\", and declare a"
+							+ " LockTenantResolver bean to separate tenants. Both change the keys, so stop running"
+							+ " instances first. To keep the current keys, set " + PREFIX + " to \"lock:\"."));
 	}
 
 	// Redisson 4 has the mapper in Config, and Redisson 3 in the settings of the servers.

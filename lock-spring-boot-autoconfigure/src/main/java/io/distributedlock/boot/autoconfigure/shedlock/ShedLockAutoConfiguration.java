@@ -49,7 +49,6 @@ public final class ShedLockAutoConfiguration {
 	}
 
 	@Bean
-	@Lazy(false)
 	@ConditionalOnBean(DistributedLockProperties.class)
 	static ShedLockSettingsCheck shedLockSettingsCheck(DistributedLockProperties locks, ShedLockProperties properties,
 			BeanFactory beanFactory) {

@@ -3,24 +3,26 @@ package io.distributedlock.boot.autoconfigure.shedlock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
-import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.policy.OnOutage;
+import io.distributedlock.spring.audit.Application;
+import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.audit.StartupCheck;
+import io.distributedlock.spring.job.JobDetector;
 import io.distributedlock.text.Printable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.util.ClassUtils;
 
 /**
  * Looks, when all beans are there, for settings of ShedLock's locks that cannot work with
  * a job, or have no effect since ShedLock itself says how long a lock lasts.
  */
-final class ShedLockSettingsCheck implements SmartInitializingSingleton {
+final class ShedLockSettingsCheck implements StartupCheck {
 
 	private static final Logger logger = LoggerFactory.getLogger(ShedLockSettingsCheck.class);
 
@@ -41,41 +43,37 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 	}
 
 	@Override
-	public void afterSingletonsInstantiated() {
-		if (ANNOTATIONS_PRESENT && schedulesJobs()) {
-			rejectUnlockedJobs();
+	public Stream<Finding> check(Application application) {
+		List<Finding> findings = new ArrayList<>();
+		if (ANNOTATIONS_PRESENT && JobDetector.isSchedulingEnabled(this.beanFactory)) {
+			rejectUnlockedJobs(findings);
 		}
-		if (!this.beanFactory.containsBean("shedLockName")) {
-			return;
-		}
-		this.properties.entryFor(this.name).ifPresent((entry) -> {
-			List<String> ignored = ignored(entry);
-			if (!ignored.isEmpty()) {
-				logger.warn(
-						"The following settings in distributed-lock.locks.{} have no effect: {}."
-								+ " ShedLock specifies the duration of each of its locks (lockAtMostFor,"
-								+ " lockAtLeastFor) and does not wait. Remove these settings.",
-						Printable.of(this.name), String.join(", ", ignored));
-			}
-			if (entry.onOutage() == OnOutage.LOCAL && ANNOTATIONS_PRESENT) {
-				refuseLeastTimes();
-			}
-		});
+		this.properties.entryFor(this.name)
+			.filter((entry) -> this.beanFactory.containsBean("shedLockName"))
+			.ifPresent((entry) -> {
+				List<String> ignored = ignored(entry);
+				if (!ignored.isEmpty()) {
+					logger.warn(
+							"The following settings in distributed-lock.locks.{} have no effect: {}."
+									+ " ShedLock specifies the duration of each of its locks (lockAtMostFor,"
+									+ " lockAtLeastFor) and does not wait. Remove these settings.",
+							Printable.of(this.name), String.join(", ", ignored));
+				}
+				if (entry.onOutage() == OnOutage.LOCAL && ANNOTATIONS_PRESENT) {
+					refuseLeastTimes(findings);
+				}
+			});
+		return findings.stream();
 	}
 
-	private boolean schedulesJobs() {
-		return this.beanFactory.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, false,
-				false).length > 0;
-	}
-
-	private void rejectUnlockedJobs() {
+	private void rejectUnlockedJobs(List<Finding> findings) {
 		Set<String> jobs = SchedulerLocks.notIntercepted(this.beanFactory);
 		if (!jobs.isEmpty()) {
-			throw new LockStoreSetupException(
+			findings.add(Finding.setup("ShedLock",
 					"@SchedulerLock has no effect on " + String.join(", ", jobs)
 							+ ", so every instance would run these jobs.",
 					"Add @EnableSchedulerLock(defaultLockAtMostFor = \"10m\") to a configuration class. To run the jobs"
-							+ " without a lock, as in a test, set distributed-lock.shedlock.enabled=false.");
+							+ " without a lock, as in a test, set distributed-lock.shedlock.enabled=false."));
 		}
 	}
 
@@ -98,14 +96,14 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 		}
 	}
 
-	private void refuseLeastTimes() {
+	private void refuseLeastTimes(List<Finding> findings) {
 		Set<String> jobs = SchedulerLocks.withLeastTime(this.beanFactory);
 		if (!jobs.isEmpty()) {
-			throw new LockStoreSetupException(
+			findings.add(Finding.setup("ShedLock",
 					"distributed-lock.locks." + Printable.of(this.name)
 							+ ".on-outage is local, but lockAtLeastFor is set for " + String.join(", ", jobs)
 							+ ". A minimum-hold period requires the store, so every run would fail.",
-					"Remove either lockAtLeastFor (and defaultLockAtLeastFor) or on-outage.");
+					"Remove either lockAtLeastFor (and defaultLockAtLeastFor) or on-outage."));
 		}
 	}
 

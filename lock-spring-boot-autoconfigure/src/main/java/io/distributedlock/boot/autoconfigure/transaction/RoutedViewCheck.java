@@ -3,15 +3,17 @@ package io.distributedlock.boot.autoconfigure.transaction;
 import java.lang.reflect.Method;
 import java.sql.SQLException;
 import java.util.Map;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
-import io.distributedlock.boot.autoconfigure.diagnostics.AbstractLockStoreSetupException;
+import io.distributedlock.spring.audit.Application;
+import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.audit.StartupCheck;
 import io.distributedlock.spring.transaction.PrivateField;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.BeanFactoryUtils;
-import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.ResolvableType;
@@ -26,9 +28,18 @@ import org.springframework.util.ReflectionUtils;
  * unless it has chosen whether a request keeps its connection at a lock. That choice
  * decides which database a locked method writes to.
  */
-public final class RoutedViewCheck implements BeanPostProcessor {
+public final class RoutedViewCheck implements StartupCheck {
 
 	private static final String PROPERTY = "distributed-lock.transaction.release-idle-connection";
+
+	private static final String DESCRIPTION = "The application uses open-in-view with a routing data source. A request"
+			+ " keeps the connection of its first statement, so a locked method can write to that database instead"
+			+ " of the one that its routing key selects.";
+
+	private static final String ACTION = "Set spring.jpa.open-in-view=false, and remove any"
+			+ " OpenEntityManagerInViewFilter. Alternatively, set " + PROPERTY + " to false if each request uses one"
+			+ " database, or to true if the routing key must select a new connection at each lock and requests set"
+			+ " no tenant or other state on their connection.";
 
 	private static final String FACTORY = "org.springframework.orm.jpa.AbstractEntityManagerFactoryBean";
 
@@ -49,13 +60,18 @@ public final class RoutedViewCheck implements BeanPostProcessor {
 	}
 
 	@Override
-	public Object postProcessAfterInitialization(Object bean, String name) {
-		if (this.factoryType != null && this.factoryType.isInstance(bean)
-				&& read(bean, "getDataSource") instanceof DataSource source && isUndecided()
-				&& routes(source, MAX_WRAPPERS) && keepsConnections(bean) && hasOpenInView()) {
-			throw new RoutedViewException();
-		}
-		return bean;
+	public Stream<Finding> check(Application application) {
+		boolean routed = this.factoryType != null && isUndecided() && hasOpenInView()
+				&& this.beans.getBeansOfType(this.factoryType, false, false)
+					.values()
+					.stream()
+					.anyMatch(RoutedViewCheck::keepsRoutedConnections);
+		return routed ? Stream.of(Finding.setup("spring.jpa.open-in-view", DESCRIPTION, ACTION)) : Stream.empty();
+	}
+
+	private static boolean keepsRoutedConnections(Object bean) {
+		return read(bean, "getDataSource") instanceof DataSource source && routes(source, MAX_WRAPPERS)
+				&& keepsConnections(bean);
 	}
 
 	// This module does not depend on Spring's JPA support.
@@ -116,35 +132,6 @@ public final class RoutedViewCheck implements BeanPostProcessor {
 
 	private static boolean hasReplica(DelegatingDataSource wrapper) {
 		return PrivateField.READ_ONLY_DATA_SOURCE.readIfInstance(wrapper) != null;
-	}
-
-	@SuppressWarnings("serial")
-	private static final class RoutedViewException extends AbstractLockStoreSetupException {
-
-		private static final String DESCRIPTION = "The application uses open-in-view with a routing data source. A request"
-				+ " keeps the connection of its first statement, so a locked method can write to that database instead"
-				+ " of the one that its routing key selects.";
-
-		private static final String ACTION = "Set spring.jpa.open-in-view=false, and remove any"
-				+ " OpenEntityManagerInViewFilter. Alternatively, set " + PROPERTY
-				+ " to false if each request uses one"
-				+ " database, or to true if the routing key must select a new connection at each lock and requests set"
-				+ " no tenant or other state on their connection.";
-
-		RoutedViewException() {
-			super(DESCRIPTION + " " + ACTION, null);
-		}
-
-		@Override
-		protected String description() {
-			return DESCRIPTION;
-		}
-
-		@Override
-		protected String action() {
-			return ACTION;
-		}
-
 	}
 
 }

@@ -13,6 +13,7 @@ import io.distributedlock.boot.autoconfigure.tenant.TenantApplication.Resolver;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spring.aop.AspectSettings;
 import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.audit.Application;
 import io.distributedlock.spring.transaction.OnActiveTransaction;
 import io.distributedlock.test.InMemoryLockServer;
 import org.junit.jupiter.api.Tag;
@@ -67,7 +68,9 @@ class TenantTemplatesTests {
 		beans.registerBeanDefinition("primary", definition);
 		beans.registerSingleton("secondary", secondary);
 		beans.preInstantiateSingletons();
-		new TenantResolverCheck(beans).afterSingletonsInstantiated();
+		new TenantResolverCheck(beans).check(new Application(List.of(), List.of())).forEach((finding) -> {
+			throw new IllegalStateException(finding.problem() + " " + finding.action());
+		});
 	}
 
 	@Test

@@ -1,17 +1,21 @@
-package io.distributedlock.spring.expression;
+package io.distributedlock.spring.lint;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
+import io.distributedlock.spring.expression.ExpressionCheck;
+import io.distributedlock.spring.expression.KeyBeans;
+import io.distributedlock.spring.expression.KeyConcatenation;
+import io.distributedlock.spring.expression.LockExpression;
+import io.distributedlock.spring.expression.StaticTypes;
+import io.distributedlock.spring.method.DeclaredKey;
 import io.distributedlock.text.KeyForm;
 import io.distributedlock.text.KeyText;
-import org.jspecify.annotations.Nullable;
 
 import org.springframework.core.ResolvableType;
 import org.springframework.expression.spel.SpelNode;
-import org.springframework.expression.spel.ast.CompoundExpression;
 import org.springframework.expression.spel.ast.InlineList;
-import org.springframework.expression.spel.ast.Projection;
 
 /**
  * Finds the lists and records that an expression is known to give as keys. The engine
@@ -22,24 +26,29 @@ import org.springframework.expression.spel.ast.Projection;
  */
 record DeclaredForms(ExpressionCheck check, KeyBeans beans) {
 
-	/**
-	 * Returns the expression that a final projection applies to each element.
-	 * @return the expression, or null if there is no such projection
-	 */
-	static @Nullable SpelNode projected(SpelNode expression) {
-		return (expression instanceof CompoundExpression
-				&& expression.getChild(expression.getChildCount() - 1) instanceof Projection projection)
-						? projection.getChild(0) : null;
+	static List<KeyForm> of(DeclaredKey key) {
+		if (key.parts().size() > 1) {
+			return List.of(new KeyForm(KeyForm.Kind.PARTS, key.parts().size()));
+		}
+		List<KeyForm> forms = new ArrayList<>();
+		for (LockExpression each : key.parts().isEmpty() ? key.lockAll() : key.parts()) {
+			SpelNode ast = each.analysis().ast();
+			ExpressionCheck check = each.analysis().check();
+			if (ast != null && check != null && !key.site().confirmation().given()) {
+				forms.addAll(new DeclaredForms(check, key.site().beans()).find(key.parts().isEmpty(), ast));
+			}
+		}
+		return forms;
 	}
 
-	List<KeyForm> find(Attribute attribute, SpelNode expression) {
-		if (attribute != Attribute.LOCK_ALL) {
+	private List<KeyForm> find(boolean several, SpelNode expression) {
+		if (!several) {
 			return ofKey(expression).toList();
 		}
 		if (expression instanceof InlineList) {
 			return KeyConcatenation.children(expression).stream().flatMap(this::ofKey).toList();
 		}
-		SpelNode projected = projected(expression);
+		SpelNode projected = KeyConcatenation.projected(expression);
 		if (projected != null) {
 			return ofKey(projected).toList();
 		}

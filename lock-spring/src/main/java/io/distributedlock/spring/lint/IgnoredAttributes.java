@@ -1,4 +1,4 @@
-package io.distributedlock.spring.aop;
+package io.distributedlock.spring.lint;
 
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
@@ -9,7 +9,6 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.expression.AnnotationProblem;
 
 import org.springframework.core.annotation.AliasFor;
@@ -34,7 +33,7 @@ final class IgnoredAttributes {
 	 * @return the warnings about attributes that often have another purpose
 	 * @throws AnnotationProblem if another attribute is ignored
 	 */
-	static List<AnnotationProblem> check(MergedAnnotation<DistributedLock> lock) {
+	static List<AnnotationProblem> check(MergedAnnotation<?> lock) {
 		List<AnnotationProblem> warnings = new ArrayList<>();
 		for (MergedAnnotation<?> own = lock.getMetaSource(); own != null; own = own.getMetaSource()) {
 			for (Method attribute : own.getType().getDeclaredMethods()) {

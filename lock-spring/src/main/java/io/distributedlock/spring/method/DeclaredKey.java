@@ -1,24 +1,14 @@
-package io.distributedlock.spring.aop;
+package io.distributedlock.spring.method;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.function.Function;
 
 import io.distributedlock.LockKey;
-import io.distributedlock.LockSettings;
-import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.expression.AnnotationProblem;
 import io.distributedlock.spring.expression.Confirmation;
 import io.distributedlock.spring.expression.ExpressionSite;
-import io.distributedlock.spring.expression.KeyGenerators;
 import io.distributedlock.spring.expression.LockExpression;
 import io.distributedlock.spring.expression.LockExpressionParser;
-import io.distributedlock.spring.expression.SharedLocks;
-import io.distributedlock.spring.method.KeyNotes;
-import io.distributedlock.spring.method.KeyNotes.Subject;
-import io.distributedlock.text.KeyForm;
-import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.core.annotation.MergedAnnotation;
@@ -30,26 +20,30 @@ import org.springframework.core.annotation.MergedAnnotation;
  * @param parts the parts of the key
  * @param lockAll the keys of several locks
  * @param condition the condition, if any
- * @param notes the input of the startup audit
+ * @param ownName the name in the annotation, or an empty string
+ * @param nameInKey the first part of the key if that is the name
+ * @param named whether the name is not that of the method
+ * @param annotation the annotation
  * @param site the method, and whether the annotation confirms its key
  */
-record DeclaredKey(String name, List<LockExpression> parts, List<LockExpression> lockAll,
-		@Nullable LockExpression condition, KeyNotes notes, ExpressionSite site) {
+public record DeclaredKey(String name, List<LockExpression> parts, List<LockExpression> lockAll,
+		@Nullable LockExpression condition, String ownName, @Nullable LockExpression nameInKey, boolean named,
+		MergedAnnotation<?> annotation, ExpressionSite site) {
 
 	/**
 	 * Parses the attributes.
 	 * @param ownName the name in the annotation, or an empty string
-	 * @param generator the name of the key generator, or an empty string
+	 * @param generator creates the key if the annotation has a key generator
 	 * @param defaultName the configured name of locks that have a key and no name
 	 * @throws AnnotationProblem if they cannot work
 	 */
-	static DeclaredKey parse(MergedAnnotation<DistributedLock> annotation, String ownName, String generator,
-			@Nullable String defaultName, ExpressionSite method) {
-		List<AnnotationProblem> warnings = new ArrayList<>(IgnoredAttributes.check(annotation));
+	public static DeclaredKey parse(MergedAnnotation<?> annotation, String ownName,
+			@Nullable Function<ExpressionSite, LockExpression> generator, @Nullable String defaultName,
+			ExpressionSite method) {
 		List<String> key = List.of(annotation.getStringArray("key"));
 		List<String> several = List.of(annotation.getStringArray("lockAll"));
-		rejectCombination(!key.isEmpty(), !several.isEmpty(), !generator.isEmpty());
-		boolean keyed = !key.isEmpty() || !several.isEmpty() || !generator.isEmpty();
+		rejectCombination(!key.isEmpty(), !several.isEmpty(), generator != null);
+		boolean keyed = !key.isEmpty() || !several.isEmpty() || generator != null;
 		String nameInKey = (ownName.isEmpty() && !key.isEmpty())
 				? new LockExpressionParser(method).plainText(key.get(0)) : null;
 		// Locks without a key keep their names, or all jobs would share one lock.
@@ -59,36 +53,14 @@ record DeclaredKey(String name, List<LockExpression> parts, List<LockExpression>
 		ExpressionSite site = method
 			.with(confirmation(written, name, (nameInKey != null) ? key.get(0) : null, given != null));
 		LockExpressionParser parser = new LockExpressionParser(site);
-		List<LockExpression> all = generator.isEmpty() ? key.stream().map(parser::parseKeyPart).toList()
-				: List.of(generator.equals(DistributedLock.USER_AND_ARGUMENTS)
-						? KeyGenerators.userAndArguments(generator, site) : KeyGenerators.bean(generator, site));
+		List<LockExpression> all = (generator != null) ? List.of(generator.apply(site))
+				: key.stream().map(parser::parseKeyPart).toList();
 		List<LockExpression> parts = all.subList((nameInKey != null) ? 1 : 0, all.size());
 		List<LockExpression> lockAll = several.stream().map(parser::parseKeys).toList();
 		String conditionText = annotation.getString("condition");
 		LockExpression condition = conditionText.isEmpty() ? null : parser.parseCondition(conditionText);
-		new SharedLocks(site).checkName(ownName, (several.isEmpty() && generator.isEmpty()) ? key : null);
-		if (given != null && lockAll.isEmpty()) {
-			checkPrefix(name, parts, site);
-		}
-
-		Stream.concat(Stream.concat(parts.stream(), lockAll.stream()), Stream.ofNullable(condition))
-			.forEach((expression) -> warnings.addAll(expression.analysis().warnings()));
-		quotesIn(written, name).ifPresent(warnings::add);
-		List<Subject> subjects = (given != null) ? List.of() : NamelessKeys.subjects(parts, lockAll, site);
-		return new DeclaredKey(name, parts, lockAll, condition,
-				new KeyNotes(List.copyOf(warnings), subjects, forms(parts, lockAll)), site);
-	}
-
-	/**
-	 * Checks the key against the settings of its lock.
-	 * @return the settings
-	 * @throws AnnotationProblem if different requests would be duplicates of each other
-	 */
-	LockSettings check(LockSettings settings) {
-		if (settings.keepFor() != null && this.parts.isEmpty() && this.lockAll.isEmpty()) {
-			new SharedLocks(this.site).checkKept(this.name);
-		}
-		return settings;
+		return new DeclaredKey(name, parts, lockAll, condition, ownName, (nameInKey != null) ? all.getFirst() : null,
+				given != null, annotation, site);
 	}
 
 	/**
@@ -115,31 +87,6 @@ record DeclaredKey(String name, List<LockExpression> parts, List<LockExpression>
 			}
 		}
 		return null;
-	}
-
-	private static void checkPrefix(String name, List<LockExpression> parts, ExpressionSite site) {
-		if (parts.stream().allMatch((part) -> part.analysis().plain())) {
-			new SharedLocks(site).checkPrefix(
-					Stream.concat(Stream.of(name), parts.stream().map((part) -> part.analysis().prefix())).toList());
-		}
-	}
-
-	private static List<KeyForm> forms(List<LockExpression> parts, List<LockExpression> lockAll) {
-		if (parts.size() > 1) {
-			return List.of(new KeyForm(KeyForm.Kind.PARTS, parts.size()));
-		}
-		return (parts.isEmpty() ? lockAll : parts).stream().flatMap((key) -> key.analysis().forms().stream()).toList();
-	}
-
-	private static Optional<AnnotationProblem> quotesIn(String written, String name) {
-		if (!written.contains("${") || !written.matches("[^\"']*") || !name.matches(".*([\"']).*\\1.*")) {
-			return Optional.empty();
-		}
-		return Optional.of(new AnnotationProblem(
-				"the name " + written + " resolves to " + Printable.of(name) + ", and the quotes are part of the name."
-						+ " This instance does not exclude instances that use the name without quotes.",
-				"Remove the quotes from the property, and stop all instances that use them before you start one"
-						+ " without them."));
 	}
 
 	private static void rejectCombination(boolean key, boolean lockAll, boolean generator) {

@@ -1,12 +1,12 @@
-package io.distributedlock.spring.aop;
+package io.distributedlock.spring.audit;
 
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import io.distributedlock.spring.async.CallerTenant.Propagation;
-import io.distributedlock.spring.audit.Finding;
-import io.distributedlock.spring.audit.MethodLock;
+import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.spring.method.OuterAdvice;
@@ -30,15 +30,16 @@ final class FuturePropagation {
 	private FuturePropagation() {
 	}
 
-	static List<Finding> check(Class<?> type, List<MethodLock> locks, DefaultDistributedLockAdvisor advisor,
-			ListableBeanFactory beans) {
-		List<LockOperation> moved = locks.stream()
+	static Stream<Finding> check(AuditedBean bean) {
+		Class<?> type = bean.type();
+		List<LockOperation> moved = bean.locks()
+			.stream()
 			.map(MethodLock::operation)
 			.filter((operation) -> operation.style() == MethodStyle.FUTURE)
-			.filter((operation) -> !runsOnAsyncExecutor(operation.method(), type, beans))
+			.filter((operation) -> !runsOnAsyncExecutor(operation.method(), type, bean.factory()))
 			.toList();
-		if (moved.isEmpty() || !advisor.losesThreadLocals()) {
-			return List.of();
+		if (moved.isEmpty() || bean.isUnfinished() || !bean.advisor().losesThreadLocals()) {
+			return Stream.empty();
 		}
 		String methods = moved.stream()
 			.map((operation) -> operation.method().getName())
@@ -51,7 +52,7 @@ final class FuturePropagation {
 			problem += " @Async prevents that only with @EnableAsync, and without Resilience4j's @Retry and"
 					+ " @TimeLimiter.";
 		}
-		return List.of(new Finding(type.getName(), problem, ACTION, true, null));
+		return Stream.of(Finding.error(type.getName(), problem, ACTION));
 	}
 
 	private static boolean runsOnAsyncExecutor(Method method, Class<?> type, ListableBeanFactory beans) {

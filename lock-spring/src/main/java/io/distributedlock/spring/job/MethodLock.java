@@ -1,4 +1,4 @@
-package io.distributedlock.spring.audit;
+package io.distributedlock.spring.job;
 
 import io.distributedlock.spring.RunOn;
 import io.distributedlock.spring.method.LockOperation;

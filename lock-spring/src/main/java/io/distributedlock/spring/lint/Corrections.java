@@ -1,4 +1,4 @@
-package io.distributedlock.spring.expression;
+package io.distributedlock.spring.lint;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -12,30 +12,28 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import io.distributedlock.spring.expression.ExpressionSite;
+import io.distributedlock.spring.expression.ExpressionText;
 import io.distributedlock.spring.expression.ExpressionText.Kind;
-import io.distributedlock.spring.expression.ExpressionText.Segment;
+import io.distributedlock.spring.expression.LockExpressionRoot;
+import io.distributedlock.spring.expression.MethodVariables;
+import io.distributedlock.spring.expression.StaticTypes;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.core.ResolvableType;
 
 /**
- * Proposes what the author of a wrong expression may have meant. The parser suggests a
- * proposal only after it has passed all checks.
+ * Proposes what the author of a wrong expression may have meant. A proposal is suggested
+ * only after it has passed all checks.
  */
 final class Corrections {
 
 	static final String CURRENT_USER = "T(org.springframework.security.core.context.SecurityContextHolder)"
 			+ ".getContext().authentication.name";
 
-	private static final String NAME = "\\p{L}[\\p{L}\\p{N}_]*";
+	private static final Pattern PATH = Pattern.compile(MethodVariables.NAME + "(\\." + MethodVariables.NAME + ")*");
 
-	private static final Pattern PATH = Pattern.compile(NAME + "(\\." + NAME + ")*");
-
-	private static final Pattern VARIABLE = Pattern.compile("#(" + NAME + ")");
-
-	// {id}, {#id}, ${id} or {0}, or else #id with its properties.
-	private static final Pattern REFERENCE = Pattern
-		.compile("\\$?\\{#?([\\p{L}\\p{N}_.()]+)}|#(" + NAME + ")((\\??\\." + NAME + "(\\(\\))?|\\[[^\\]]+])*)");
+	private static final Pattern VARIABLE = Pattern.compile("#(" + MethodVariables.NAME + ")");
 
 	private static final Pattern FORMULA = Pattern.compile("%\\s*\\w|\\?[:.]|[=!]=| [*?<>] | [-/] \\d");
 
@@ -46,7 +44,7 @@ final class Corrections {
 	// The name that the compiler gives a parameter, or one of MyBatis, which counts from
 	// 1.
 	private static final Pattern POSITION = Pattern
-		.compile("(?<![\\p{L}\\p{N}])\\$?(args?|param)(\\d)((\\." + NAME + ")*)(?![\\p{L}\\p{N}])");
+		.compile("(?<![\\p{L}\\p{N}])\\$?(args?|param)(\\d)((\\." + MethodVariables.NAME + ")*)(?![\\p{L}\\p{N}])");
 
 	private final ExpressionSite site;
 
@@ -82,10 +80,6 @@ final class Corrections {
 		return "#p" + (match.group(1).equals("param") ? Math.max(0, position - 1) : position) + match.group(3);
 	}
 
-	private Class<?> typeOf(String parameter) {
-		return this.variables.type(Objects.requireNonNull(this.variables.index(parameter)));
-	}
-
 	/**
 	 * Returns the expression that plain text resembles.
 	 * @return the expression, or null if the text names no parameter and no property of a
@@ -104,15 +98,15 @@ final class Corrections {
 		}
 		// In order:orderId, but not in task:run, a segment is unlikely to be a word.
 		String embedded = Arrays.stream(text.split(":", -1))
-			.map((part) -> (part.matches(".*[$.\\p{Lu}].*") && isParameterPath(part.replace("$", "")))
+			.map((part) -> (part.matches(".*[$.\\p{Lu}].*") && this.variables.isParameterPath(part.replace("$", "")))
 					? "#{#" + part.replace("$", "") + "}" : part)
 			.collect(Collectors.joining(":"));
 		if (!embedded.equals(text)) {
 			return embedded;
 		}
 		List<String> parts = Arrays.stream(text.split("[+,]")).map(String::trim).toList();
-		if (parts.size() < 2 || parts.stream().allMatch((part) -> resembled(part) == null)
-				|| parts.stream().anyMatch((part) -> withParameters(part) != null && !isParameterPath(part))) {
+		if (parts.size() < 2 || parts.stream().allMatch((part) -> resembled(part) == null) || parts.stream()
+			.anyMatch((part) -> withParameters(part) != null && !this.variables.isParameterPath(part))) {
 			return withParameters(text);
 		}
 		return parts.stream()
@@ -143,7 +137,7 @@ final class Corrections {
 		if (formula) {
 			return "#" + written;
 		}
-		String path = isParameterPath(written) ? written : match.group(2);
+		String path = this.variables.isParameterPath(written) ? written : match.group(2);
 		return (match.group(1) + path).matches(".*[$.\\p{Lu}].*")
 				? "#{#" + path + "}" + written.substring(path.length()) : match.group();
 	}
@@ -151,50 +145,8 @@ final class Corrections {
 	private Optional<String> ownerOf(String property) {
 		return this.variables.names()
 			.stream()
-			.filter((name) -> StaticTypes.properties(typeOf(name)).contains(property))
+			.filter((name) -> StaticTypes.properties(this.variables.typeOf(name)).contains(property))
 			.findFirst();
-	}
-
-	/**
-	 * Returns whether a path such as {@code user.name} is a parameter or its property.
-	 */
-	boolean isParameterPath(String path) {
-		String[] names = path.split("\\.", -1);
-		return this.variables.index(names[0]) != null && (names.length == 1 || (names.length == 2
-				&& StaticTypes.properties(typeOf(names[0])).contains(names[1].replace("()", ""))));
-	}
-
-	/**
-	 * Converts text with references, such as {@code order:#id}, to a template.
-	 * @return the template, which equals the text if there is no reference to a parameter
-	 */
-	String asTemplate(String text) {
-		StringBuilder template = new StringBuilder();
-		for (Segment segment : ExpressionText.segments(text)) {
-			template.append((segment.kind() == Kind.EXPRESSION) ? "#{" + withHash(segment.text()) + "}"
-					: REFERENCE.matcher(segment.text()).replaceAll((match) -> Matcher.quoteReplacement(embed(match))));
-		}
-		return template.toString();
-	}
-
-	private String withHash(String expression) {
-		return (this.variables.index(expression.split("\\.", -1)[0]) != null) ? "#" + expression : expression;
-	}
-
-	private String embed(MatchResult match) {
-		String braced = match.group(1);
-		if (braced != null) {
-			String path = braced.matches("\\d+") ? "p" + braced : braced;
-			return isParameterPath(path) ? "#{#" + path + "}" : match.group();
-		}
-		String name = match.group(2);
-		if (name.equals("root") || this.variables.index(name) != null) {
-			return "#{" + match.group() + "}";
-		}
-		// In #a_#b, the underscore is a separator.
-		int end = name.indexOf('_');
-		return (end > 0 && this.variables.index(name.substring(0, end)) != null)
-				? "#{#" + name.substring(0, end) + "}" + name.substring(end) + match.group(3) : match.group();
 	}
 
 	/**
@@ -208,7 +160,7 @@ final class Corrections {
 			proposals.add(CURRENT_USER);
 		}
 		proposals.add(VARIABLE.matcher(text).replaceAll((match) -> Matcher.quoteReplacement(rename(match.group(1)))));
-		String template = asTemplate(text);
+		String template = this.variables.asTemplate(text);
 		// What remains of a broken expression must not become the text of a template.
 		if (ExpressionText.segments(template)
 			.stream()

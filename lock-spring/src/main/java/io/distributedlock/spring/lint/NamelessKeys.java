@@ -1,4 +1,4 @@
-package io.distributedlock.spring.aop;
+package io.distributedlock.spring.lint;
 
 import java.util.List;
 import java.util.Optional;
@@ -9,8 +9,7 @@ import java.util.stream.Stream;
 
 import io.distributedlock.spring.expression.ExpressionSite;
 import io.distributedlock.spring.expression.LockExpression;
-import io.distributedlock.spring.expression.SharedLocks;
-import io.distributedlock.spring.method.KeyNotes.Subject;
+import io.distributedlock.spring.lint.KeyNotes.Subject;
 import io.distributedlock.text.Printable;
 
 import org.springframework.util.StringUtils;

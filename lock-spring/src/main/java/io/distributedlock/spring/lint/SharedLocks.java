@@ -1,4 +1,4 @@
-package io.distributedlock.spring.expression;
+package io.distributedlock.spring.lint;
 
 import java.lang.reflect.Method;
 import java.util.Arrays;
@@ -7,15 +7,20 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import io.distributedlock.spring.expression.AnnotationProblem;
+import io.distributedlock.spring.expression.Attribute;
+import io.distributedlock.spring.expression.ExpressionSite;
+import io.distributedlock.spring.expression.ExpressionText;
 import io.distributedlock.spring.expression.ExpressionText.Kind;
 import io.distributedlock.spring.expression.ExpressionText.Segment;
+import io.distributedlock.spring.method.DeclaredKey;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects a name that all calls share although its author expects a lock for each
  * request.
  */
-public final class SharedLocks {
+final class SharedLocks {
 
 	// A variable, a call of a bean, or a static member, but not channel#general.
 	private static final Pattern SPEL = Pattern.compile("(?<![\\p{L}\\p{N}])(#\\p{L}|@\\w+\\.\\w+|T\\([\\w.$]+\\)\\.)");
@@ -32,9 +37,24 @@ public final class SharedLocks {
 
 	private final Corrections corrections;
 
-	public SharedLocks(ExpressionSite site) {
+	SharedLocks(ExpressionSite site) {
 		this.site = site;
 		this.corrections = new Corrections(site);
+	}
+
+	void check(DeclaredKey key, boolean kept) {
+		boolean allowsKey = key.lockAll().isEmpty()
+				&& key.parts().stream().allMatch((part) -> part.analysis().source() != null);
+		checkName(key.ownName(), allowsKey ? List.of(key.annotation().getStringArray("key")) : null);
+		if (key.named() && key.lockAll().isEmpty()
+				&& key.parts().stream().allMatch((part) -> part.analysis().plain())) {
+			checkPrefix(
+					Stream.concat(Stream.of(key.name()), key.parts().stream().map((part) -> part.analysis().prefix()))
+						.toList());
+		}
+		if (kept && key.parts().isEmpty() && key.lockAll().isEmpty()) {
+			checkKept(key.name());
+		}
 	}
 
 	/**
@@ -42,11 +62,11 @@ public final class SharedLocks {
 	 * @param key the parts of the key as they are written, or null if the annotation has
 	 * an attribute that excludes a key
 	 */
-	public void checkName(String name, @Nullable List<String> key) {
+	private void checkName(String name, @Nullable List<String> key) {
 		if (ExpressionText.isPlain(name)) {
 			return;
 		}
-		List<Segment> segments = ExpressionText.segments(this.corrections.asTemplate(name));
+		List<Segment> segments = ExpressionText.segments(this.site.variables().asTemplate(name));
 		List<String> parts = texts(segments, Kind.EXPRESSION).toList();
 		if (parts.isEmpty() && !SPEL.matcher(name).find()) {
 			return;
@@ -77,7 +97,7 @@ public final class SharedLocks {
 	/**
 	 * Returns the words of a text as the name of a lock.
 	 */
-	public static String words(String text) {
+	static String words(String text) {
 		return text.replaceAll("[^\\p{L}\\p{N}]+", "-").replaceAll("^-|-$", "");
 	}
 
@@ -85,7 +105,7 @@ public final class SharedLocks {
 	 * Rejects a constant lock that was probably meant as the prefix of a key.
 	 * @param constants the name, and the plain text of each key part
 	 */
-	public void checkPrefix(List<String> constants) {
+	private void checkPrefix(List<String> constants) {
 		String last = constants.get(constants.size() - 1);
 		if (!OPEN_END.matcher(last).find() || !hasBusinessParameters()) {
 			return;
@@ -102,7 +122,7 @@ public final class SharedLocks {
 	 * Rejects a lock without a key that stays locked after a call, if the calls can
 	 * differ.
 	 */
-	public void checkKept(String name) {
+	private void checkKept(String name) {
 		if (hasBusinessParameters()) {
 			this.site.confirmation()
 				.requireAtStartup(() -> new AnnotationProblem(
@@ -130,7 +150,7 @@ public final class SharedLocks {
 	}
 
 	private Stream<String> firstValid(Stream<String> proposals) {
-		return new LockExpressionParser(this.site).firstValid(Attribute.KEY, proposals).stream();
+		return new ExpressionRules(this.site, true).firstValid(Attribute.KEY, proposals).stream();
 	}
 
 	private static String write(String name, List<String> key) {

@@ -1,31 +1,26 @@
-package io.distributedlock.spring.aop;
+package io.distributedlock.boot.autoconfigure.audit;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
-import java.util.Collections;
-import java.util.IdentityHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-import io.distributedlock.spring.InvalidDistributedLockException;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.aop.LockAnnotations;
+import io.distributedlock.spring.aop.LockOperationSource;
 import io.distributedlock.spring.aop.LockOperationSource.LockedClass;
+import io.distributedlock.spring.aop.TestDoubles;
+import io.distributedlock.spring.audit.Application;
 import io.distributedlock.spring.audit.AuditedBean;
 import io.distributedlock.spring.audit.BeanChecks;
-import io.distributedlock.spring.audit.EarlyProxies;
 import io.distributedlock.spring.audit.Finding;
-import io.distributedlock.spring.audit.KeyChecks;
 import io.distributedlock.spring.audit.LifecycleMethods;
-import io.distributedlock.spring.audit.ListenerConnections;
-import io.distributedlock.spring.audit.MethodLock;
-import io.distributedlock.spring.job.JobChecks;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,10 +35,10 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
- * The startup audit, which reports in one message every annotation that does not take
- * effect. For the auto-configuration, not for applications.
+ * Finds the annotated beans for the {@link StartupAudit}.
  * <p>
  * The audit never creates a bean. A bean that does not exist at startup is checked by its
  * declared type, and again when its first instance is created. This post-processor has no
@@ -56,9 +51,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 
 	private final ConfigurableListableBeanFactory beanFactory;
 
-	private final BeanChecks checks = new BeanChecks();
-
-	private final ListenerConnections listeners;
+	private final Supplier<StartupAudit> audit;
 
 	// During startup, the queued beans. Afterwards, the beans that have passed.
 	private final Set<Identity> seen = ConcurrentHashMap.newKeySet();
@@ -67,25 +60,16 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 
 	private final Set<String> injectedEarly = ConcurrentHashMap.newKeySet();
 
-	private final Set<Finding> reported = ConcurrentHashMap.newKeySet();
-
-	// Guarded by itself, so that of two classes whose keys conflict, only one is added.
-	private final Set<LockedClass> accepted = Collections.newSetFromMap(new IdentityHashMap<>());
-
 	private volatile @Nullable DefaultDistributedLockAdvisor advisor;
 
 	// Set after the audit at startup. A thread queues its bean before it reads this field
 	// again, and the audit sets the field before it empties the queue, so no bean is left
 	// over.
-	private volatile @Nullable Rules rules;
+	private volatile boolean started;
 
-	/**
-	 * Creates an audit.
-	 * @param beanFactory the beans to check
-	 */
-	public LockedBeans(ConfigurableListableBeanFactory beanFactory) {
+	public LockedBeans(ConfigurableListableBeanFactory beanFactory, Supplier<StartupAudit> audit) {
 		this.beanFactory = beanFactory;
-		this.listeners = new ListenerConnections(beanFactory);
+		this.audit = SingletonSupplier.of(audit);
 	}
 
 	/**
@@ -95,29 +79,35 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 	 * @return the same advisor
 	 */
 	public DefaultDistributedLockAdvisor collectErrorsOf(DefaultDistributedLockAdvisor advisor) {
-		advisor.setDeferErrors(true);
+		advisor.deferErrors();
 		this.advisor = advisor;
 		return advisor;
 	}
 
 	/**
 	 * Rejects a bean before a lifecycle callback could run a method without its lock.
+	 * After startup, Spring also schedules its jobs before the bean is complete.
 	 */
 	@Override
 	public Object postProcessBeforeInitialization(Object bean, String beanName) {
-		DefaultDistributedLockAdvisor advisor = this.advisor;
-		Candidate candidate = (advisor != null) ? unwrap(beanName, bean) : null;
-		if (advisor != null && candidate != null && !this.seen.contains(identity(candidate))) {
-			Candidate declared = new Candidate(beanName, candidate.type(), null, false);
-			Set<Finding> findings = new LinkedHashSet<>();
-			unlessUnloadable(declared, () -> {
-				if (LifecycleMethods.hasCallbacks(declared.type(), definition(declared))) {
-					checkBean(declared, advisor, findings);
+		Candidate candidate = (this.advisor != null) ? unwrap(beanName, bean) : null;
+		if (candidate != null && !this.seen.contains(identity(candidate))) {
+			BeanChecks.unlessUnloadable(beanName, () -> {
+				Application declared = describe(List.of(new Candidate(beanName, candidate.type(), null, false)));
+				if (LifecycleMethods.hasCallbacks(candidate.type(), definition(candidate))
+						|| (this.started && declared.locks().anyMatch((lock) -> lock.operation().scheduled()))) {
+					requireValid(declared);
 				}
 			});
-			failIfNecessary(findings, false);
 		}
 		return bean;
+	}
+
+	private void requireValid(Application application) {
+		List<Finding> findings = this.audit.get().checkAnnotations(application);
+		if (findings.stream().anyMatch(Finding::fatal)) {
+			throw StartupAudit.failure(findings);
+		}
 	}
 
 	@Override
@@ -132,9 +122,8 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		if (candidate == null || this.seen.contains(identity(candidate))) {
 			return bean;
 		}
-		Rules rules = this.rules;
-		if (rules != null) {
-			checkLateBean(candidate, rules);
+		if (this.started) {
+			checkLateBean(candidate);
 		}
 		else {
 			enqueue(candidate);
@@ -177,29 +166,14 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		return found;
 	}
 
-	/**
-	 * Checks all beans and reports the findings together.
-	 * @param advisor the advisor that locks the beans
-	 * @param failOnWarning whether warnings fail startup
-	 * @param lockCheck an additional check of each lock, which reports a problem by
-	 * throwing {@link InvalidDistributedLockException}
-	 * @param lockWarnings finds additional warnings about a lock
-	 * @throws InvalidDistributedLockException if startup must fail
-	 */
-	public void audit(DefaultDistributedLockAdvisor advisor, boolean failOnWarning, Consumer<DeclaredLock> lockCheck,
-			Function<DeclaredLock, List<Finding>> lockWarnings) {
-		Rules rules = new Rules(advisor, failOnWarning, lockCheck, lockWarnings);
+	void audit() {
+		// The application may have declared another advisor.
+		DefaultDistributedLockAdvisor advisor = this.beanFactory.getBean(DefaultDistributedLockAdvisor.class);
 		this.advisor = advisor;
-		Set<Finding> findings = new LinkedHashSet<>();
-		for (String beanName : this.beanFactory.getBeanNamesForType(Object.class, true, false)) {
-			enqueueByName(beanName);
-		}
-		for (Candidate bean = this.unchecked.poll(); bean != null; bean = this.unchecked.poll()) {
-			checkBean(bean, advisor, findings);
-		}
-		advisor.setDeferErrors(false);
-		accept(advisor.source().all(), rules, findings);
-		this.rules = rules;
+		Stream.of(this.beanFactory.getBeanNamesForType(Object.class, true, false)).forEach(this::enqueueByName);
+		List<Candidate> queued = Stream.generate(this.unchecked::poll).takeWhile(Objects::nonNull).toList();
+		this.audit.get().check(new Application(describe(queued).beans(), advisor.source().all()));
+		this.started = true;
 		checkLeftOverBeans();
 	}
 
@@ -232,95 +206,30 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 	}
 
 	private void checkLeftOverBeans() {
-		Rules rules = this.rules;
-		if (rules != null) {
+		if (this.started) {
 			for (Candidate bean = this.unchecked.poll(); bean != null; bean = this.unchecked.poll()) {
 				this.seen.remove(identity(bean));
-				checkLateBean(bean, rules);
+				checkLateBean(bean);
 			}
 		}
 	}
 
-	private void checkLateBean(Candidate bean, Rules rules) {
-		Set<Finding> findings = new LinkedHashSet<>();
-		checkBean(bean, rules.advisor(), findings);
-		unlessUnloadable(bean, () -> accept(List.of(rules.advisor().source().inspect(bean.type())), rules, findings));
+	private void checkLateBean(Candidate bean) {
+		this.audit.get().checkLater(describe(List.of(bean)));
 		this.seen.add(identity(bean));
 	}
 
-	/**
-	 * Checks the locks of classes, also against those of the accepted classes, and
-	 * reports all findings. A rejected class is not remembered, so it cannot fail other
-	 * beans.
-	 */
-	private void accept(List<LockedClass> classes, Rules rules, Set<Finding> findings) {
-		for (LockedClass locked : classes) {
-			findings.addAll(locked.findings());
-			locked.locks().forEach((lock) -> check(lock, rules, findings));
-		}
-		synchronized (this.accepted) {
-			List<LockedClass> added = classes.stream().filter((locked) -> !this.accepted.contains(locked)).toList();
-			if (!added.isEmpty()) {
-				findings.addAll(KeyChecks.check(Stream.concat(this.accepted.stream(), added.stream())
-					.flatMap((locked) -> locked.locks().stream())
-					.toList()));
-			}
-			failIfNecessary(findings, rules.failOnWarning());
-			this.accepted.addAll(added);
-		}
-		warn(findings);
-	}
-
-	private static void check(MethodLock lock, Rules rules, Set<Finding> findings) {
-		DeclaredLock declared = DefaultDistributedLockAdvisor.declaredLock(lock);
-		try {
-			rules.lockCheck().accept(declared);
-			findings.addAll(rules.lockWarnings().apply(declared));
-		}
-		catch (InvalidDistributedLockException ex) {
-			findings.add(AuditFailures.toFinding(ex));
-		}
-	}
-
-	private static void failIfNecessary(Set<Finding> findings, boolean failOnWarning) {
-		if (findings.stream().anyMatch((finding) -> finding.fatal() || failOnWarning)) {
-			throw AuditFailures.of(findings);
-		}
-	}
-
-	private void checkBean(Candidate bean, DefaultDistributedLockAdvisor advisor, Set<Finding> findings) {
-		unlessUnloadable(bean, () -> {
+	private Application describe(List<Candidate> candidates) {
+		DefaultDistributedLockAdvisor advisor = Objects.requireNonNull(this.advisor);
+		Application application = new Application(new ArrayList<>(), new ArrayList<>());
+		candidates.forEach((bean) -> BeanChecks.unlessUnloadable(bean.name(), () -> {
 			LockedClass locked = advisor.source().inspect(bean.type());
-			findings.addAll(locked.findings());
-			// These checks create the decorators and the transaction manager, which may
-			// depend on an unfinished bean.
-			if (bean.instance() != null || !this.beanFactory.isCurrentlyInCreation(bean.name())) {
-				findings.addAll(FuturePropagation.check(bean.type(), locked.locks(), advisor, this.beanFactory));
-				findings.addAll(this.listeners.check(bean.type(), locked.locks()));
-			}
-			if (advisor.isEnabled() && this.injectedEarly.contains(bean.name())) {
-				findings.addAll(EarlyProxies.check(bean.name(), locked.locks(),
-						(method) -> JobChecks.isScheduled(method, this.beanFactory)));
-			}
-			findings.addAll(JobChecks.check(locked.locks(), this.beanFactory));
+			application.classes().add(locked);
 			if (!locked.hasErrors() || LockOperationSource.canBeProxied(bean.type())) {
-				findings.addAll(this.checks.check(audited(bean, locked, advisor)));
+				application.beans().add(audited(bean, locked, advisor));
 			}
-		});
-	}
-
-	private static void unlessUnloadable(Candidate bean, Runnable check) {
-		try {
-			check.run();
-		}
-		catch (IllegalStateException ex) {
-			if (!(ex.getCause() instanceof LinkageError)) {
-				throw ex;
-			}
-			// A lazy bean whose dependencies are missing cannot be created either.
-			logger.debug("The methods of bean '{}' cannot be determined,"
-					+ " so the bean is not checked for @DistributedLock", bean.name(), ex);
-		}
+		}));
+		return application;
 	}
 
 	private AuditedBean audited(Candidate bean, LockedClass locked, DefaultDistributedLockAdvisor advisor) {
@@ -329,7 +238,8 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		boolean hidden = !bean.proxied() && !(bean.instance() instanceof Advised) && definition != null
 				&& definition.hasAttribute(AutoProxyUtils.ORIGINAL_TARGET_CLASS_ATTRIBUTE);
 		return new AuditedBean(bean.name(), bean.type(), definition, hidden ? null : bean.instance(), bean.proxied(),
-				LockAnnotations.elements(bean.type()), locked.locks(), !locked.findings().isEmpty(), advisor);
+				LockAnnotations.elements(bean.type()), locked.locks(), locked.hasErrors(),
+				this.injectedEarly.contains(bean.name()), advisor, this.beanFactory);
 	}
 
 	private @Nullable BeanDefinition definition(Candidate bean) {
@@ -337,19 +247,6 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		boolean described = this.beanFactory.containsBeanDefinition(bean.name())
 				&& this.beanFactory.isFactoryBean(bean.name()) == FactoryBean.class.isAssignableFrom(bean.type());
 		return described ? this.beanFactory.getMergedBeanDefinition(bean.name()) : null;
-	}
-
-	private void warn(Collection<Finding> findings) {
-		List<Finding> unreported = new ArrayList<>(findings);
-		unreported.removeIf((finding) -> !this.reported.add(finding));
-		if (!unreported.isEmpty()) {
-			logger.warn("@DistributedLock may not work as intended on {}:{}", Finding.locations(unreported),
-					Finding.list(unreported, (finding) -> finding.problem() + " " + finding.action()));
-		}
-	}
-
-	private record Rules(DefaultDistributedLockAdvisor advisor, boolean failOnWarning, Consumer<DeclaredLock> lockCheck,
-			Function<DeclaredLock, List<Finding>> lockWarnings) {
 	}
 
 	private record Identity(String name, Class<?> type) {

@@ -1,4 +1,4 @@
-package io.distributedlock.spring.job;
+package io.distributedlock.spring.audit;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -13,16 +13,16 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import io.distributedlock.spring.RunOn;
-import io.distributedlock.spring.audit.Finding;
-import io.distributedlock.spring.audit.MethodLock;
+import io.distributedlock.spring.job.CronSchedule;
+import io.distributedlock.spring.job.JobDetector;
+import io.distributedlock.spring.job.MethodLock;
+import io.distributedlock.spring.job.Schedule;
+import io.distributedlock.spring.job.ScheduledMethod;
 import io.distributedlock.spring.job.ScheduledMethod.Rule;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.text.Printable;
 
-import org.springframework.beans.factory.ListableBeanFactory;
-import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.scheduling.support.CronExpression;
 
 /**
@@ -39,24 +39,16 @@ public final class JobChecks {
 	private JobChecks() {
 	}
 
-	/**
-	 * Checks the annotations of a class.
-	 */
-	public static List<Finding> check(List<MethodLock> locks, ConfigurableBeanFactory beans) {
-		Stream<Finding> ofJobs = ScheduledMethod.in(locks, beans).flatMap((job) -> check(job).stream());
-		return Stream.concat(withoutSchedule(locks), ofJobs).toList();
+	static Stream<Finding> check(AuditedBean bean) {
+		Stream<Finding> ofJobs = ScheduledMethod.in(bean.locks(), bean.factory()).flatMap((job) -> check(job).stream());
+		return Stream.concat(withoutSchedule(bean.locks()), ofJobs);
 	}
 
 	/**
 	 * Returns whether Spring's scheduler calls a method.
 	 */
-	public static boolean isScheduled(Method method, ConfigurableListableBeanFactory beans) {
-		return isSchedulingEnabled(beans) && !Schedule.of(method, beans).isEmpty();
-	}
-
-	// The name of this bean differs between Spring 6 and 7.
-	static boolean isSchedulingEnabled(ListableBeanFactory beans) {
-		return beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, false, false).length > 0;
+	static boolean isScheduled(Method method, ConfigurableListableBeanFactory beans) {
+		return JobDetector.isSchedulingEnabled(beans) && !Schedule.of(method, beans).isEmpty();
 	}
 
 	// The annotation of a class also covers its other methods. An abstract method can
