@@ -26,22 +26,16 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
  * @param hasInvalidAnnotations whether other annotations are already reported as invalid
  * @param injectedEarly whether a circular reference received it while it was being
  * created
+ * @param unfinished whether a check must not create beans, which may depend on this one
  * @param advisor the lock advisor
  * @param factory the bean factory
  */
 public record AuditedBean(String name, Class<?> type, @Nullable BeanDefinition definition, @Nullable Object instance,
 		boolean proxied, List<AnnotatedElement> annotated, List<MethodLock> locks, boolean hasInvalidAnnotations,
-		boolean injectedEarly, DefaultDistributedLockAdvisor advisor, ConfigurableListableBeanFactory factory) {
+		boolean injectedEarly, boolean unfinished, DefaultDistributedLockAdvisor advisor, ConfigurableListableBeanFactory factory) {
 
 	boolean isIntercepted(Method method) {
 		return this.advisor.getPointcut().getMethodMatcher().matches(method, this.type);
-	}
-
-	/**
-	 * Returns whether a check must not create beans, because they may depend on this one.
-	 */
-	boolean isUnfinished() {
-		return this.instance == null && this.factory.isCurrentlyInCreation(this.name);
 	}
 
 }

@@ -29,7 +29,7 @@ final class ListenerConnections {
 		return bean.locks()
 			.stream()
 			.map(MethodLock::operation)
-			.filter((operation) -> !bean.isUnfinished() && isListenerWithNewTransaction(operation, bean))
+			.filter((operation) -> !bean.unfinished() && isListenerWithNewTransaction(operation, bean))
 			.flatMap((operation) -> check(operation, bean));
 	}
 

@@ -21,6 +21,7 @@ import io.distributedlock.spring.audit.AuditedBean;
 import io.distributedlock.spring.audit.BeanChecks;
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.audit.LifecycleMethods;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +31,7 @@ import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedObject;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -93,7 +95,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		Candidate candidate = (this.advisor != null) ? unwrap(beanName, bean) : null;
 		if (candidate != null && !this.seen.contains(identity(candidate))) {
 			BeanChecks.unlessUnloadable(beanName, () -> {
-				Application declared = describe(List.of(new Candidate(beanName, candidate.type(), null, false)));
+				Application declared = describe(List.of(new Candidate(beanName, candidate.type(), null, false)), true);
 				if (LifecycleMethods.hasCallbacks(candidate.type(), definition(candidate))
 						|| (this.started && declared.locks().anyMatch((lock) -> lock.operation().scheduled()))) {
 					requireValid(declared);
@@ -106,8 +108,37 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 	private void requireValid(Application application) {
 		List<Finding> findings = this.audit.get().checkAnnotations(application);
 		if (findings.stream().anyMatch(Finding::fatal)) {
-			throw StartupAudit.failure(findings);
+			throw failure(findings);
 		}
+	}
+
+	/**
+	 * Rejects the calls of a bean with a wrong key. Another bean can call it before the
+	 * audit fails startup.
+	 */
+	private void blockIfInvalid(Candidate bean) {
+		if (this.advisor != null && bean.proxied() && bean.instance() instanceof Advised proxy && !proxy.isFrozen()) {
+			List<Finding> findings = this.audit.get().checkKeys(describe(List.of(bean), true));
+			if (findings.stream().anyMatch(Finding::fatal)) {
+				proxy.addAdvisor(0, new DefaultPointcutAdvisor(Objects.requireNonNull(this.advisor).getPointcut(), (MethodInterceptor) (_) -> {
+					throw failure(findings);
+				}));
+			}
+		}
+	}
+
+	private RuntimeException failure(List<Finding> findings) {
+		if (this.started) {
+			return StartupAudit.failure(findings);
+		}
+		List<Candidate> all = new ArrayList<>(this.unchecked);
+		for (String name : this.beanFactory.getBeanNamesForType(Object.class, true, false)) {
+			Class<?> type = this.beanFactory.containsSingleton(name) ? null : annotatedClass(name);
+			if (type != null) {
+				all.add(new Candidate(name, type, null, false));
+			}
+		}
+		return this.audit.get().abort(findings, describe(all, false));
 	}
 
 	@Override
@@ -126,6 +157,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 			checkLateBean(candidate);
 		}
 		else {
+			blockIfInvalid(candidate);
 			enqueue(candidate);
 			checkLeftOverBeans();
 		}
@@ -172,14 +204,14 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		this.advisor = advisor;
 		Stream.of(this.beanFactory.getBeanNamesForType(Object.class, true, false)).forEach(this::enqueueByName);
 		List<Candidate> queued = Stream.generate(this.unchecked::poll).takeWhile(Objects::nonNull).toList();
-		this.audit.get().check(new Application(describe(queued).beans(), advisor.source().all()));
+		this.audit.get().check(new Application(describe(queued, false).beans(), advisor.source().all()));
 		this.started = true;
 		checkLeftOverBeans();
 	}
 
 	private void enqueueByName(String beanName) {
-		Class<?> type = targetClass(beanName);
-		if (type == null || ScopedObject.class.isAssignableFrom(type) || LockAnnotations.elements(type).isEmpty()) {
+		Class<?> type = annotatedClass(beanName);
+		if (type == null) {
 			return;
 		}
 		Object singleton = this.beanFactory.containsSingleton(beanName) ? this.beanFactory.getSingleton(beanName)
@@ -191,6 +223,11 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 			// It may have been created before this post-processor was registered.
 			enqueue(unwrap(beanName, singleton));
 		}
+	}
+
+	private @Nullable Class<?> annotatedClass(String beanName) {
+		Class<?> type = targetClass(beanName);
+		return (type == null || ScopedObject.class.isAssignableFrom(type) || LockAnnotations.elements(type).isEmpty()) ? null : type;
 	}
 
 	private @Nullable Class<?> targetClass(String beanName) {
@@ -215,31 +252,31 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 	}
 
 	private void checkLateBean(Candidate bean) {
-		this.audit.get().checkLater(describe(List.of(bean)));
+		this.audit.get().checkLater(describe(List.of(bean), false));
 		this.seen.add(identity(bean));
 	}
 
-	private Application describe(List<Candidate> candidates) {
+	private Application describe(List<Candidate> candidates, boolean unfinished) {
 		DefaultDistributedLockAdvisor advisor = Objects.requireNonNull(this.advisor);
 		Application application = new Application(new ArrayList<>(), new ArrayList<>());
 		candidates.forEach((bean) -> BeanChecks.unlessUnloadable(bean.name(), () -> {
 			LockedClass locked = advisor.source().inspect(bean.type());
 			application.classes().add(locked);
 			if (!locked.hasErrors() || LockOperationSource.canBeProxied(bean.type())) {
-				application.beans().add(audited(bean, locked, advisor));
+				application.beans().add(audited(bean, locked, advisor, unfinished));
 			}
 		}));
 		return application;
 	}
 
-	private AuditedBean audited(Candidate bean, LockedClass locked, DefaultDistributedLockAdvisor advisor) {
+	private AuditedBean audited(Candidate bean, LockedClass locked, DefaultDistributedLockAdvisor advisor, boolean unfinished) {
 		BeanDefinition definition = definition(bean);
 		// Spring has created a proxy, but it is opaque or another object wraps it.
 		boolean hidden = !bean.proxied() && !(bean.instance() instanceof Advised) && definition != null
 				&& definition.hasAttribute(AutoProxyUtils.ORIGINAL_TARGET_CLASS_ATTRIBUTE);
 		return new AuditedBean(bean.name(), bean.type(), definition, hidden ? null : bean.instance(), bean.proxied(),
 				LockAnnotations.elements(bean.type()), locked.locks(), locked.hasErrors(),
-				this.injectedEarly.contains(bean.name()), advisor, this.beanFactory);
+				this.injectedEarly.contains(bean.name()), unfinished, advisor, this.beanFactory);
 	}
 
 	private @Nullable BeanDefinition definition(Candidate bean) {

@@ -7,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -23,6 +24,7 @@ import io.distributedlock.spring.job.MethodLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.annotation.AnnotationAwareOrderComparator;
@@ -46,6 +48,8 @@ public final class StartupAudit implements SmartInitializingSingleton {
 	// Guarded by itself, so that of two classes whose keys conflict, only one is added.
 	private final Set<LockedClass> accepted = Collections.newSetFromMap(new IdentityHashMap<>());
 
+	private final AtomicBoolean aborting = new AtomicBoolean();
+
 	private volatile List<StartupCheck> checks = List.of();
 
 	StartupAudit(ConfigurableListableBeanFactory beanFactory) {
@@ -54,18 +58,17 @@ public final class StartupAudit implements SmartInitializingSingleton {
 
 	@Override
 	public void afterSingletonsInstantiated() {
-		this.checks = Stream
-			.concat(Stream.of(this.keys, this.beans),
-					this.beanFactory.getBeansOfType(StartupCheck.class, false, false)
-						.values()
-						.stream()
-						.sorted(AnnotationAwareOrderComparator.INSTANCE))
-			.toList();
+		this.checks = findChecks();
 		this.beanFactory.getBeansOfType(LockedBeans.class, false, false)
 			.values()
 			.stream()
 			.findFirst()
 			.ifPresentOrElse(LockedBeans::audit, () -> check(new Application(List.of(), List.of())));
+	}
+
+	private List<StartupCheck> findChecks() {
+		Stream<StartupCheck> declared = this.beanFactory.getBeansOfType(StartupCheck.class, false, false).values().stream().sorted(AnnotationAwareOrderComparator.INSTANCE);
+		return Stream.concat(Stream.of(this.keys, this.beans), declared).toList();
 	}
 
 	void check(Application application) {
@@ -81,6 +84,32 @@ public final class StartupAudit implements SmartInitializingSingleton {
 	 */
 	List<Finding> checkAnnotations(Application application) {
 		return Stream.concat(this.keys.check(application), this.beans.check(application)).distinct().toList();
+	}
+
+	List<Finding> checkKeys(Application application) {
+		return this.keys.check(application).toList();
+	}
+
+	/**
+	 * Creates the failure of a startup that cannot continue until the audit, with all
+	 * findings that are available.
+	 */
+	RuntimeException abort(List<Finding> reasons, Application application) {
+		Set<Finding> findings = new LinkedHashSet<>(reasons);
+		// A check can create a bean that aborts too.
+		if (this.aborting.compareAndSet(false, true)) {
+			for (StartupCheck check : findChecks()) {
+				try {
+					check.check(application).forEach(findings::add);
+				}
+				catch (BeansException ex) {
+					logger.debug("A startup check was skipped, because it needs a bean that cannot be created", ex);
+				}
+			}
+			findings.addAll(compareKeys(application.classes().stream().distinct()));
+			this.aborting.set(false);
+		}
+		return failure(findings);
 	}
 
 	/**
