@@ -44,12 +44,14 @@ record BypassedLock(SymbolicLock needed, boolean onMethod, Call call, List<Symbo
 				? "Inject the bean into itself with @Lazy and call the method on that reference, move"
 				: "A bean cannot obtain its own proxy while it is created or destroyed. Move";
 		boolean sameName = this.held.stream().anyMatch((lock) -> lock.operation().name().equals(name()));
+		// The name alone would also match the key of the caller.
+		String asserted = sameName ? "LockKey.of(\"" + name + "\", <the key of the call>)" : "\"" + name + "\"";
 		return new Finding(location, subject + " bypasses the proxy and does not acquire the lock '" + name + "'."
 				+ (sameName ? " The caller holds a lock of that name, but its key, mode or condition may differ." : ""),
 				useProxy + " the method to"
 						+ " another bean, or acquire the lock around the call with LockTemplate.execute and the same"
-						+ " settings. If the lock is always held already, write LockContext.assertHeld(\"" + name
-						+ "\") before the call. If the call needs no lock, as in a fallback, move the body of the"
+						+ " settings. If the lock is always held already, write LockContext.assertHeld(" + asserted
+						+ ") before the call. If the call needs no lock, as in a fallback, move the body of the"
 						+ " locked method to a private method, and call that.",
 				definite ? Finding.Kind.ANNOTATION : Finding.Kind.WARNING, null);
 	}

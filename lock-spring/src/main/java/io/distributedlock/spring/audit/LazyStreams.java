@@ -44,7 +44,7 @@ final class LazyStreams {
 			return false;
 		}
 		MethodInterpreter interpreter = new MethodInterpreter(List.of(), new HashMap<>());
-		body.accept(interpreter);
+		interpreter.run(body);
 		return interpreter.results().stream().anyMatch((result) -> result != Known.COMPUTED_STREAM);
 	}
 

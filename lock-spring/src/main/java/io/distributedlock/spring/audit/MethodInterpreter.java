@@ -9,7 +9,6 @@ import java.lang.classfile.instruction.ArrayLoadInstruction;
 import java.lang.classfile.instruction.ArrayStoreInstruction;
 import java.lang.classfile.instruction.BranchInstruction;
 import java.lang.classfile.instruction.ConstantInstruction;
-import java.lang.classfile.instruction.ConstantInstruction.IntrinsicConstantInstruction;
 import java.lang.classfile.instruction.ConvertInstruction;
 import java.lang.classfile.instruction.DiscontinuedInstruction;
 import java.lang.classfile.instruction.ExceptionCatch;
@@ -42,25 +41,27 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
+import io.distributedlock.spring.audit.ClassFiles.Body;
 import io.distributedlock.spring.audit.Value.Expression;
 import io.distributedlock.spring.audit.Value.Instance;
 import io.distributedlock.spring.audit.Value.Known;
 
 /**
  * Determines the receiver and the arguments of each call in a method. It simulates the
- * operand stack and the local variables, slot by slot, in one forward pass. A loop is
- * seen as in its first iteration. A lambda or method reference counts as a call at the
- * place where it is created.
+ * operand stack and the local variables, slot by slot. A lambda or method reference
+ * counts as a call at the place where it is created.
  */
 final class MethodInterpreter implements Consumer<CodeElement> {
 
 	private static final Pattern COROUTINE_VARIABLE = Pattern.compile("[LIJZCBSFD]\\$\\d+");
 
-	private static final Set<String> CONVERSIONS = Set.of("valueOf", "intValue", "longValue", "toString");
+	private static final Pattern CONVERSIONS = Pattern.compile("java/.*\\.(valueOf|intValue|longValue|toString|parseLong|parseInt|fromString)"
+			+ "|kotlin/coroutines/jvm/internal/Boxing\\.box\\w+");
+
+	private static final Pattern SINGLETONS = Pattern.compile("java/util/((List|Set)\\.of|Collections\\.singleton(List)?)");
 
 	private final List<Call> calls = new ArrayList<>();
 
@@ -89,6 +90,20 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 		this.fields = fields;
 		for (int i = 0; i < slots.size(); i++) {
 			this.frame.locals().put(i, slots.get(i));
+		}
+	}
+
+	void run(Body body) {
+		Frame entry = this.frame.merge(this.frame);
+		body.accept(this);
+		// Only backward jumps remain. A second pass merges what a loop has changed.
+		if (!this.targets.isEmpty()) {
+			this.calls.clear();
+			this.results.clear();
+			this.handlers.clear();
+			this.frame = entry;
+			this.fallsThrough = true;
+			body.accept(this);
 		}
 	}
 
@@ -137,7 +152,7 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 			}
 			case NewPrimitiveArrayInstruction _, NewReferenceArrayInstruction _ -> replace(1, 1);
 			case NewMultiArrayInstruction array -> replace(array.dimensions(), 1);
-			case ArrayLoadInstruction load -> replace(2, load.typeKind().slotSize());
+			case ArrayLoadInstruction load -> push(element(pop(2)), load.typeKind().slotSize());
 			case ArrayStoreInstruction store -> pop(2 + store.typeKind().slotSize());
 			case TypeCheckInstruction check when check.opcode() == Opcode.INSTANCEOF -> replace(1, 1);
 			case ConvertInstruction widen when widen.opcode() == Opcode.I2L -> push(pop(1).getFirst(), 2);
@@ -159,11 +174,6 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 	private Value value(ConstantInstruction constant) {
 		if (constant.opcode() == Opcode.ACONST_NULL) {
 			return Known.COMPUTED_STREAM;
-		}
-		// 0L is often the initial value of a variable, whose later values one pass
-		// misses.
-		if (constant instanceof IntrinsicConstantInstruction && constant.typeKind() != TypeKind.INT) {
-			return Known.NOTHING;
 		}
 		if (constant.constantValue() instanceof String text) {
 			this.strings.add(text);
@@ -245,10 +255,23 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 		if (slots.isEmpty() || !(slots.get(0) instanceof Expression first)) {
 			return Known.NOTHING;
 		}
-		if (owner.startsWith("java/") && CONVERSIONS.contains(name)) {
+		String method = owner + "." + name;
+		boolean oneValue = slots.stream().allMatch(first::equals);
+		if (oneValue && (CONVERSIONS.matcher(method).matches() || SINGLETONS.matcher(method).matches())) {
 			return first;
 		}
-		return descriptor.startsWith("()") ? new Expression(first.text() + "." + name) : Known.NOTHING;
+		if (descriptor.startsWith("()")) {
+			return new Expression(first.text() + "." + name);
+		}
+		if (!owner.startsWith("java/util/")) {
+			return Known.NOTHING;
+		}
+		return name.equals("get") ? element(slots) : new Expression(first.text() + "." + Expression.UNKNOWN);
+	}
+
+	private static Value element(List<Value> operands) {
+		String index = (operands.getLast() instanceof Expression known) ? known.text() : Expression.UNKNOWN;
+		return (operands.getFirst() instanceof Expression container) ? new Expression(container.text() + "[" + index + "]") : Known.NOTHING;
 	}
 
 	private void invokeDynamic(InvokeDynamicInstruction call) {
@@ -261,6 +284,8 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 				default -> Opcode.INVOKESTATIC;
 			};
 			String owner = body.owner().descriptorString().replaceFirst("^L(.*);$", "$1");
+			int slots = parameterSlots(body.invocationType());
+			captured.addAll(Collections.nCopies(Math.max(0, slots - captured.size()), new Expression(Expression.ELEMENT)));
 			this.calls.add(new Call(opcode, owner, body.methodName(), body.lookupDescriptor(), captured, this.line));
 		}
 		push(Known.NOTHING, TypeKind.from(call.typeSymbol().returnType()).slotSize());
@@ -326,8 +351,7 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 	 * @param owner the internal name of the type that the instruction names
 	 * @param name the name of the called method
 	 * @param descriptor its descriptor
-	 * @param slots the receiver and the arguments, of which a lambda has only those that
-	 * it captures
+	 * @param slots the receiver and the arguments
 	 * @param line the line in the source file, or 0
 	 */
 	record Call(Opcode opcode, String owner, String name, String descriptor, List<Value> slots, int line) {

@@ -225,7 +225,7 @@ final class SelfCalls {
 				return;
 			}
 			MethodInterpreter interpreter = new MethodInterpreter(slots, this.fields);
-			body.accept(interpreter);
+			interpreter.run(body);
 			Set<String> under = SelfCalls.this.calledUnder.computeIfAbsent(body, (same) -> new HashSet<>());
 			if (!body.equals(this.entry)) {
 				under.addAll(acquired);

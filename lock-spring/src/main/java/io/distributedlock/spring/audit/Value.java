@@ -52,6 +52,13 @@ sealed interface Value {
 	 * as {@code #p0.id}
 	 */
 	record Expression(String text) implements Value {
+
+		/** Stands for a part of the text that cannot be traced. */
+		static final String UNKNOWN = "<unknown>";
+
+		/** The parameter of a lambda, which is usually an element of a collection. */
+		static final String ELEMENT = "<element>" + UNKNOWN;
+
 	}
 
 	/**

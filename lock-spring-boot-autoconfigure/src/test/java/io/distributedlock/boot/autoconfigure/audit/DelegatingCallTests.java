@@ -5,6 +5,8 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
+import io.distributedlock.LockContext;
+import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.spring.DistributedLock;
 import jakarta.annotation.PostConstruct;
@@ -26,7 +28,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 class DelegatingCallTests {
 
 	@Test
-	void callsThatMayUseTheSameKeyAreNotReported(CapturedOutput output) {
+	void callsWithTheSameKeyAreNotReported(CapturedOutput output) {
 		AuditedApplications.runner().withBean(SameKey.class).run((context) -> assertThat(context).hasNotFailed());
 		assertThat(AuditedApplications.warnings(output)).isEmpty();
 	}
@@ -35,6 +37,21 @@ class DelegatingCallTests {
 	void callsWithAnotherKeyFailStartup() {
 		assertRejected(AuditedApplications.runner().withBean(OtherKey.class), "accessor", "getter", "otherOrder",
 				"literal", "concatenation", "secondPart", "fewerParts", "noKey", "otherCondition");
+	}
+
+	@Test
+	void callsWithAnUntraceableKeyFailStartup() {
+		assertRejected(AuditedApplications.runner().withBean(UntraceableKey.class), "text", "shortcut", "wrapped", "reassigned", "loaded", "property", "computed", "ancestors", "counter", "others", "listAsOneKey", "parents", "third");
+	}
+
+	@Test
+	void suggestedAssertionStartsAndRejectsAnotherKey() {
+		AuditedApplications.runner().withBean(UntraceableKey.class).run((context) -> assertThat(context).getFailure().hasMessageContaining("LockContext.assertHeld(LockKey.of(\"order\", "));
+		AuditedApplications.runner().withPropertyValues(AuditedApplications.STRICT).withBean(AssertedKey.class).run((context) -> {
+			AssertedKey orders = context.getBean(AssertedKey.class);
+			orders.loaded(1L, new Order(1L, null, null));
+			assertThatExceptionOfType(IllegalStateException.class).isThrownBy(() -> orders.loaded(1L, new Order(2L, null, null)));
+		});
 	}
 
 	@Test
@@ -135,6 +152,48 @@ class DelegatingCallTests {
 
 	public static class SameKey extends Orders {
 
+		@DistributedLock(name = "order", lockAll = "#ids")
+		public void loop(List<Long> ids) {
+for (Long id : ids) {
+cancel(id);
+}
+for (int i = 0; i < ids.size(); i++) {
+cancel(ids.get(i));
+}
+ids.stream().sorted().forEach(this::cancel);
+cancel(ids);
+		}
+
+		@DistributedLock(name = "order", lockAll = "#orders.![id]")
+		public void projection(Order[] orders) {
+for (Order order : orders) {
+cancel(order.id());
+}
+		}
+
+		@DistributedLock(name = "order", lockAll = { "#from", "#to" })
+		public void pair(Long from, Long to) {
+cancel(from);
+cancel(to);
+		}
+
+		@DistributedLock(name = "order", lockAll = "{#from, #to}")
+		public void inlinePair(Long from, Long to) {
+cancel(to);
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void retried(Long id) {
+for (int i = 0; i < 3; i++) {
+cancel(id);
+}
+		}
+
+		@DistributedLock(name = "order", key = "1")
+		public void constant() {
+cancel(1L);
+		}
+
 		@DistributedLock(name = "order", key = "#order.id()")
 		public void accessor(Order order) {
 			cancel(order.id());
@@ -145,24 +204,9 @@ class DelegatingCallTests {
 			cancel(order.getUserId());
 		}
 
-		@DistributedLock(name = "order", key = "#id.toString()")
-		public void text(OrderId id) {
-			cancel(id.value());
-		}
-
 		@DistributedLock(name = "order", key = "#id")
 		public void valueObject(OrderId id) {
 			cancel(id.value());
-		}
-
-		@DistributedLock(name = "order", key = "#order.parent.id")
-		public void shortcut(Order order) {
-			cancel(order.parentId());
-		}
-
-		@DistributedLock(name = "order", key = "#id")
-		public void wrapped(Long id) {
-			cancel(new Order(id, null, null));
 		}
 
 		@DistributedLock(name = "order", key = "#id")
@@ -173,14 +217,6 @@ class DelegatingCallTests {
 		@DistributedLock(name = "order", key = "#id")
 		public void parsed(String id) {
 			cancel(Long.parseLong(id));
-		}
-
-		@DistributedLock(name = "order", key = "#id")
-		public void reassigned(Long id) {
-			if (id == null) {
-				id = Long.getLong("order");
-			}
-			cancel(id);
 		}
 
 		@DistributedLock(name = "order", key = "#params['id']")
@@ -210,6 +246,96 @@ class DelegatingCallTests {
 		@DistributedLock(name = "order", key = "#order.id", condition = "#order.id() > 0")
 		public void condition(Order order) {
 			ifSaved(order.id());
+		}
+
+	}
+
+	public static class UntraceableKey extends Orders {
+
+		@DistributedLock(name = "order", key = "#id.toString()")
+		public void text(OrderId id) {
+			cancel(id.value());
+		}
+
+		@DistributedLock(name = "order", key = "#order.parent.id")
+		public void shortcut(Order order) {
+			cancel(order.parentId());
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void wrapped(Long id) {
+			cancel(new Order(id, null, null));
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void reassigned(Long id) {
+			if (id == null) {
+				id = Long.getLong("order");
+			}
+			cancel(id);
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void loaded(Long id) {
+cancel(parentOf(id));
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void property(Long id, Order order) {
+cancel(order.getSellerId());
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void computed(Long id) {
+cancel(id + 1);
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void ancestors(Long id) {
+for (Long next = id; next < 9; next = parentOf(next)) {
+cancel(next);
+}
+		}
+
+		@DistributedLock(name = "order", key = "0")
+		public void counter() {
+for (int i = 0; i < 3; i++) {
+cancel((long) i);
+}
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void others(Long id, List<Long> ids) {
+ids.forEach(this::cancel);
+		}
+
+		@DistributedLock(name = "order", key = "#ids")
+		public void listAsOneKey(List<Long> ids) {
+cancel(ids);
+		}
+
+		@DistributedLock(name = "order", lockAll = "#ids")
+		public void parents(List<Long> ids) {
+ids.forEach((id) -> cancel(parentOf(id)));
+		}
+
+		@DistributedLock(name = "order", lockAll = { "#from", "#to" })
+		public void third(Long from, Long to, Long fee) {
+cancel(fee);
+		}
+
+		private Long parentOf(Long id) {
+return id + 1;
+}
+
+	}
+
+	public static class AssertedKey extends Orders {
+
+		@DistributedLock(name = "order", key = "#id")
+		public void loaded(Long id, Order order) {
+LockContext.assertHeld(LockKey.of("order", order.id()));
+cancel(order.id());
 		}
 
 	}
