@@ -58,7 +58,7 @@ class BackgroundReleasePropertyTests {
 		.withPropertyValues("distributed-lock.ttl=10m", "distributed-lock.command-timeout=30s")
 		.withBean(LockStore.class, this.store::store)
 		.withBean(MeterRegistry.class, () -> this.registry)
-		.withBean(TaskDecorator.class, () -> (task) -> task)
+		.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task)
 		.withBean(Orders.class);
 
 	@Test

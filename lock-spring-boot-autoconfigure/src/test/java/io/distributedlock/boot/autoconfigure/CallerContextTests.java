@@ -83,7 +83,7 @@ class CallerContextTests {
 
 	@Test
 	void methodWithAFutureSeesTheContextOfItsCaller() {
-		this.runner.withBean(TaskDecorator.class, CallerContextTests::userDecorator).run((context) -> {
+		this.runner.withBean("lockTaskDecorator", TaskDecorator.class, CallerContextTests::userDecorator).run((context) -> {
 			Shop shop = context.getBean(Shop.class);
 			assertThat(shop.future()).succeedsWithin(PATIENCE).isEqualTo("ada");
 			assertThat(shop.stage()).succeedsWithin(PATIENCE).isEqualTo("ada");
@@ -92,7 +92,7 @@ class CallerContextTests {
 
 	@Test
 	void methodThatHasWaitedForItsLockSeesTheContextOfItsOwnCaller() {
-		this.runner.withBean(TaskDecorator.class, CallerContextTests::userDecorator).run((context) -> {
+		this.runner.withBean("lockTaskDecorator", TaskDecorator.class, CallerContextTests::userDecorator).run((context) -> {
 			Shop shop = context.getBean(Shop.class);
 			CompletableFuture<String> waiting;
 			try (Lease lease = holdStock(context)) {
@@ -107,7 +107,7 @@ class CallerContextTests {
 
 	@Test
 	void fallbackSeesTheContextOfItsCaller() {
-		this.runner.withBean(TaskDecorator.class, CallerContextTests::userDecorator).run((context) -> {
+		this.runner.withBean("lockTaskDecorator", TaskDecorator.class, CallerContextTests::userDecorator).run((context) -> {
 			try (Lease lease = holdStock(context)) {
 				assertThat(lease.isHeld()).isTrue();
 				assertThat(context.getBean(Shop.class).impatient()).succeedsWithin(PATIENCE).isEqualTo("ada, later");
@@ -119,7 +119,7 @@ class CallerContextTests {
 	void decoratorThatNeedsARequestFindsThatOfTheCaller() {
 		MockHttpServletRequest request = new MockHttpServletRequest("POST", "/buy");
 		RequestContextHolder.setRequestAttributes(new ServletRequestAttributes(request));
-		this.runner.withBean(TaskDecorator.class, () -> (task) -> {
+		this.runner.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> {
 			RequestAttributes attributes = RequestContextHolder.currentRequestAttributes();
 			return () -> {
 				RequestContextHolder.setRequestAttributes(attributes);
@@ -142,7 +142,7 @@ class CallerContextTests {
 
 	@Test
 	void contextThatCannotBeSetFailsTheCallAndLeavesNoLock() {
-		this.runner.withBean(TaskDecorator.class, () -> (task) -> () -> {
+		this.runner.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> () -> {
 			throw new IllegalStateException("no logging context");
 		}).run((context) -> {
 			assertThat(context.getBean(Shop.class).future()).failsWithin(PATIENCE)
@@ -156,7 +156,7 @@ class CallerContextTests {
 	void decoratorsAreNestedAsInTheExecutorsOfSpringBoot() {
 		List<String> order = new CopyOnWriteArrayList<>();
 		this.runner.withBean("a", TaskDecorator.class, () -> noting("a", order))
-			.withBean("b", TaskDecorator.class, () -> noting("b", order))
+			.withBean("lockTaskDecorator", TaskDecorator.class, () -> noting("b", order))
 			.run((context) -> {
 				CompletableFuture.runAsync(() -> {
 				}, context.getBean("applicationTaskExecutor", Executor.class)).join();
@@ -177,7 +177,7 @@ class CallerContextTests {
 
 	@Test
 	void contextPropagationOfMicrometerReachesMethodsWithAFuture() {
-		withUserInTheContext(() -> this.runner.withPropertyValues("spring.task.execution.propagate-context=true")
+		withUserInTheContext(() -> this.runner.withPropertyValues("spring.task.execution.propagate-context=true").withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task)
 			.run((context) -> assertThat(context.getBean(Shop.class).future()).succeedsWithin(PATIENCE)
 				.isEqualTo("ada")));
 	}
@@ -187,7 +187,7 @@ class CallerContextTests {
 		withUserInTheContext(() -> {
 			Hooks.enableAutomaticContextPropagation();
 			try {
-				this.runner.withBean(TaskDecorator.class, () -> (task) -> task).run((context) -> {
+				this.runner.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task).run((context) -> {
 					Shop shop = context.getBean(Shop.class);
 					assertThat(shop.mono().block(PATIENCE)).isEqualTo("ada ada ada");
 					assertThat(shop.flux().collectList().block(PATIENCE)).containsExactly("ada", "ada", "ada");
@@ -212,7 +212,7 @@ class CallerContextTests {
 	@Test
 	void callbacksOfTheCallerSeeItsContext() {
 		CountDownLatch finished = new CountDownLatch(1);
-		this.runner.withBean(TaskDecorator.class, CallerContextTests::userDecorator)
+		this.runner.withBean("lockTaskDecorator", TaskDecorator.class, CallerContextTests::userDecorator)
 			.withBean(LockListener.class, () -> new SlowRelease(finished))
 			.run((context) -> {
 				Shop shop = context.getBean(Shop.class);

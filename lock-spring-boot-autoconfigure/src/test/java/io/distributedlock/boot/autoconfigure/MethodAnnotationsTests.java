@@ -66,7 +66,7 @@ class MethodAnnotationsTests {
 				DistributedLockAspectAutoConfiguration.class, DistributedLockTransactionAutoConfiguration.class))
 		.withPropertyValues("distributed-lock.store=memory", "spring.datasource.url=jdbc:h2:mem:" + UUID.randomUUID())
 		.withUserConfiguration(Everything.class)
-		.withBean(TaskDecorator.class, () -> (task) -> task)
+		.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task)
 		.withBean(Shop.class);
 
 	@Test

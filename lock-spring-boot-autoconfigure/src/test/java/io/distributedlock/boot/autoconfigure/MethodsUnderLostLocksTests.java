@@ -34,7 +34,7 @@ class MethodsUnderLostLocksTests {
 			.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class,
 					DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class))
 			.withPropertyValues("distributed-lock.store=memory")
-			.withBean(TaskDecorator.class, () -> (task) -> task)
+			.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task)
 			.withBean(Shop.class)
 			.run((context) -> {
 				Shop shop = context.getBean(Shop.class);

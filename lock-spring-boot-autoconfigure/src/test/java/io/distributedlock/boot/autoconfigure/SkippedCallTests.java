@@ -40,7 +40,7 @@ class SkippedCallTests {
 	private final ApplicationContextRunner runner = new ApplicationContextRunner()
 		.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class,
 				DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class))
-		.withBean(TaskDecorator.class, () -> (task) -> task)
+		.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task)
 		.withBean(Jobs.class)
 		.withPropertyValues("distributed-lock.store=memory");
 

@@ -41,8 +41,6 @@ public final class DefaultDistributedLockAdvisor implements DistributedLockAdvis
 
 	private final Advice advice;
 
-	private final BooleanSupplier losesThreadLocals;
-
 	private final BooleanSupplier enabled;
 
 	private volatile @Nullable BeanFactory beanFactory;
@@ -69,7 +67,6 @@ public final class DefaultDistributedLockAdvisor implements DistributedLockAdvis
 		Supplier<MethodThreads> threads = SingletonSupplier
 			.of(() -> new MethodThreads(virtualThreads.getAsBoolean(), decorators.get()));
 		this.enabled = () -> settingsOnce.get().enabled();
-		this.losesThreadLocals = () -> settingsOnce.get().enabled() && !threads.get().hasDecorators();
 		Supplier<TransactionRule> transactions = SingletonSupplier.of(() -> transactionRule(settingsOnce.get()));
 		this.advice = new DistributedLockInterceptor(this.source, locksOnce, settingsOnce,
 				new AsynchronousCalls(locksOnce, threads, transactions), transactions,
@@ -101,10 +98,6 @@ public final class DefaultDistributedLockAdvisor implements DistributedLockAdvis
 	public static DeclaredLock declaredLock(MethodLock lock) {
 		LockOperation operation = lock.operation();
 		return new DeclaredLock(operation.location(), operation.name(), operation.settings(), operation.mode());
-	}
-
-	public boolean losesThreadLocals() {
-		return this.losesThreadLocals.getAsBoolean();
 	}
 
 	public boolean isEnabled() {

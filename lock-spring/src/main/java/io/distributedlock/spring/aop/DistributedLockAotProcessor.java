@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 
 import io.distributedlock.spring.DistributedLock;
+import io.distributedlock.spring.async.SecurityPropagation;
 import io.distributedlock.spring.expression.ExpressionHints;
 import io.distributedlock.spring.expression.LockExpressionRoot;
 import io.distributedlock.spring.method.FallbackMethods;
@@ -45,6 +46,7 @@ final class DistributedLockAotProcessor implements BeanRegistrationAotProcessor 
 		return (context, code) -> {
 			ReflectionHints hints = context.getRuntimeHints().reflection();
 			hints.registerType(LockExpressionRoot.class, MemberCategory.INVOKE_PUBLIC_METHODS);
+			SecurityPropagation.registerHints(hints);
 			ProxyExposure.registerHints(context.getRuntimeHints());
 			for (AnnotatedElement element : annotated) {
 				MergedAnnotations.from(element)

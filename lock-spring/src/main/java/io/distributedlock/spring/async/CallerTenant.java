@@ -92,7 +92,7 @@ public final class CallerTenant {
 	public enum Propagation {
 
 		/** For methods that return a future. */
-		TASK_DECORATOR("Declare a TaskDecorator bean that copies the tenant, and restores the previous value"
+		TASK_DECORATOR("Copy the tenant in the TaskDecorator bean lockTaskDecorator, and restore the previous value"
 				+ " afterwards. For a ThreadLocal<String> TENANT, write: " + Propagation.DECORATOR),
 
 		/** For reactive types. */
@@ -105,8 +105,12 @@ public final class CallerTenant {
 		COROUTINE("Add the tenant's ThreadLocal to the context of the coroutine that calls the function or collects"
 				+ " the flow, as in withContext(TENANT.asContextElement()) { ... }.");
 
-		/** The source code of a bean that copies a thread-local value. */
-		public static final String DECORATOR = "@Bean TaskDecorator copyTenant() { return (task) -> {"
+		/**
+		 * The source code of a bean that copies a thread-local value. With a second default
+		 * candidate, the executors of Spring Boot 3 would apply no decorator at all.
+		 */
+		public static final String DECORATOR = "@Bean(defaultCandidate = false) TaskDecorator lockTaskDecorator() {"
+ + " return (task) -> {"
 				+ " String tenant = TENANT.get(); return () -> { String previous = TENANT.get(); TENANT.set(tenant);"
 				+ " try { task.run(); } finally { TENANT.set(previous); } }; }; }";
 

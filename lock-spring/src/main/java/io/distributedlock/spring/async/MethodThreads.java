@@ -6,6 +6,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 import org.springframework.core.task.TaskDecorator;
 
@@ -19,6 +20,9 @@ import org.springframework.core.task.TaskDecorator;
  * {@link #MAX_THREADS}. Idle ones end, so nothing has to be shut down.
  */
 public final class MethodThreads implements Executor {
+
+	/** The bean with which an application declares what follows a call to these threads. */
+	public static final String DECORATOR_BEAN = "lockTaskDecorator";
 
 	/** With virtual threads there is no bound. */
 	static final int MAX_THREADS = 64;
@@ -36,7 +40,7 @@ public final class MethodThreads implements Executor {
 	 */
 	public MethodThreads(boolean virtual, List<TaskDecorator> decorators) {
 		this.executor = executor(PREFIX, virtual);
-		this.decorators = List.copyOf(decorators);
+		this.decorators = Stream.concat(SecurityPropagation.decorator().stream(), decorators.stream()).toList();
 	}
 
 	/**
@@ -71,10 +75,6 @@ public final class MethodThreads implements Executor {
 	 */
 	CallerContext callerContext() {
 		return new CallerContext(this.decorators);
-	}
-
-	public boolean hasDecorators() {
-		return !this.decorators.isEmpty();
 	}
 
 	@Override

@@ -6,6 +6,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import io.distributedlock.spring.async.CallerTenant.Propagation;
+import io.distributedlock.spring.async.MethodThreads;
 import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
@@ -23,9 +24,11 @@ import org.springframework.scheduling.annotation.AsyncAnnotationBeanPostProcesso
  */
 final class FuturePropagation {
 
-	private static final String ACTION = "Declare a TaskDecorator bean that copies these values. For a"
-			+ " ThreadLocal<String> TENANT, write: " + Propagation.DECORATOR + " If there is nothing to propagate,"
-			+ " write: @Bean TaskDecorator noPropagation() { return (task) -> task; }";
+	private static final String ACTION = "Declare a TaskDecorator bean named " + MethodThreads.DECORATOR_BEAN
+			+ " that copies these values. The library copies Spring Security's context, and applies the other"
+			+ " TaskDecorator beans too. For a ThreadLocal<String> TENANT, write: " + Propagation.DECORATOR
+			+ " If there is nothing else to copy, write: @Bean(defaultCandidate = false) TaskDecorator "
+			+ MethodThreads.DECORATOR_BEAN + "() { return (task) -> task; }";
 
 	private FuturePropagation() {
 	}
@@ -38,7 +41,8 @@ final class FuturePropagation {
 			.filter((operation) -> operation.style() == MethodStyle.FUTURE)
 			.filter((operation) -> !runsOnAsyncExecutor(operation.method(), type, bean.factory()))
 			.toList();
-		if (moved.isEmpty() || bean.isUnfinished() || !bean.advisor().losesThreadLocals()) {
+		// Any other decorator may have been written for logging or tracing alone.
+		if (moved.isEmpty() || !bean.advisor().isEnabled() || bean.factory().containsBean(MethodThreads.DECORATOR_BEAN)) {
 			return Stream.empty();
 		}
 		String methods = moved.stream()
@@ -47,7 +51,7 @@ final class FuturePropagation {
 			.sorted()
 			.collect(Collectors.joining(", "));
 		String problem = "a locked method that returns a future (" + methods + ") runs on another thread, without"
-				+ " the caller's thread-local values, such as the tenant, the user or the key of a data source.";
+				+ " the caller's thread-local values, such as the tenant or the key of a data source.";
 		if (moved.stream().anyMatch((operation) -> hasAsync(operation.method(), type))) {
 			problem += " @Async prevents that only with @EnableAsync, and without Resilience4j's @Retry and"
 					+ " @TimeLimiter.";

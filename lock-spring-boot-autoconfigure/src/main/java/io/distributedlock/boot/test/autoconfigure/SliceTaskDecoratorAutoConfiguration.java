@@ -1,5 +1,7 @@
 package io.distributedlock.boot.test.autoconfigure;
 
+import io.distributedlock.spring.async.MethodThreads;
+
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
@@ -21,8 +23,8 @@ import org.springframework.core.task.TaskDecorator;
 @Conditional(SliceTaskDecoratorAutoConfiguration.OnSliceCondition.class)
 final class SliceTaskDecoratorAutoConfiguration {
 
-	@Bean
-	@ConditionalOnMissingBean
+	@Bean(defaultCandidate = false)
+	@ConditionalOnMissingBean(name = MethodThreads.DECORATOR_BEAN)
 	TaskDecorator lockTaskDecorator() {
 		return (task) -> task;
 	}

@@ -35,7 +35,7 @@ public final class AuditedApplications {
 		return new ApplicationContextRunner()
 			.withConfiguration(AutoConfigurations.of(AopAutoConfiguration.class, MemoryLockStoreAutoConfiguration.class,
 					DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class))
-			.withBean(TaskDecorator.class, () -> (task) -> task)
+			.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task)
 			.withPropertyValues("distributed-lock.store=memory");
 	}
 

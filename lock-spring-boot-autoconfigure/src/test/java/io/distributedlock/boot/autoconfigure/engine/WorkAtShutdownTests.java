@@ -87,7 +87,7 @@ class WorkAtShutdownTests {
 	void workRunsUnderItsLocksAndLeavesNoLockAndNoWarning(Store store, Kind kind) {
 		Job job = new Job(store + "-" + kind);
 		ApplicationContextRunner application = servers.application(store)
-			.withBean(TaskDecorator.class, () -> (task) -> task)
+			.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task)
 			.withBean(Mails.class);
 		kind.setup.apply(application, job).run((context) -> {
 			job.mails = context.getBean(Mails.class);
@@ -115,7 +115,7 @@ class WorkAtShutdownTests {
 	void configurationClassThatDeclaresTheConnectionFactoryAcquiresLocksWhenDestroyed() {
 		Job job = new Job("configuration");
 		servers.application(Store.LETTUCE)
-			.withBean(TaskDecorator.class, () -> (task) -> task)
+			.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task)
 			.withBean(Mails.class)
 			.withBean(Job.class, () -> job)
 			.withUserConfiguration(OwnConnectionFactory.class)
@@ -170,7 +170,7 @@ class WorkAtShutdownTests {
 	@Test
 	void threadThatLocksInAnEndlessLoopDoesNotDelayTheShutdown() {
 		servers.application(Store.LETTUCE)
-			.withBean(TaskDecorator.class, () -> (task) -> task)
+			.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task)
 			.withBean(Mails.class)
 			.run((context) -> {
 				Mails mails = context.getBean(Mails.class);

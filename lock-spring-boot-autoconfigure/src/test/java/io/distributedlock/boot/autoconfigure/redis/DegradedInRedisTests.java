@@ -76,7 +76,7 @@ class DegradedInRedisTests {
 	void methodsRunWithinTheInstanceWhileRedisIsDownAndInRedisWhenItIsBack(CapturedOutput output) {
 		// Which level it has here depends on the tests that ran before.
 		LoggingSystem.get(getClass().getClassLoader()).setLogLevel(LockEngine.class.getName(), LogLevel.INFO);
-		runner().withBean(TaskDecorator.class, () -> (task) -> task)
+		runner().withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task)
 			.withBean(Shop.class)
 			.withPropertyValues("distributed-lock.locks.shop-buy.on-outage=local")
 			.run((context) -> {

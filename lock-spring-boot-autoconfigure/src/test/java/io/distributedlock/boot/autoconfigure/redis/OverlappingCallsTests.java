@@ -75,7 +75,7 @@ class OverlappingCallsTests {
 					DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class))
 			.withPropertyValues(TestTimes.TIMEOUT_PROPERTY, "spring.data.redis.host=127.0.0.1",
 					"spring.data.redis.port=" + redis.port(), "distributed-lock.store=" + store)
-			.withBean(TaskDecorator.class, () -> (task) -> task)
+			.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task)
 			.withBean(Shop.class)
 			.withBean(SuspendingShop.class)
 			.run((context) -> overlap(context, store, kind));

@@ -56,7 +56,7 @@ class TenantApplication {
 	}
 
 	@Bean
-	TaskDecorator tenantDecorator() {
+	TaskDecorator lockTaskDecorator() {
 		return (task) -> {
 			String tenant = TENANT.get();
 			return () -> as(tenant, () -> {

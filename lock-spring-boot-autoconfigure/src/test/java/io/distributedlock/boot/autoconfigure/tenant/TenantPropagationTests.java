@@ -89,7 +89,7 @@ class TenantPropagationTests {
 		ContextRegistry.getInstance().registerThreadLocalAccessor("tenant", TENANT);
 		Hooks.enableAutomaticContextPropagation();
 		try {
-			this.shop.withBean(TaskDecorator.class, TenantPropagationTests::copyTenant).run((context) -> {
+			this.shop.withBean("lockTaskDecorator", TaskDecorator.class, TenantPropagationTests::copyTenant).run((context) -> {
 				List.of(Style.values()).forEach((style) -> call(style, context));
 				context.getBean(Sales.class).mono(this::record).contextCapture().toFuture().join();
 				Lease other = context.getBean(LockTemplate.class).acquireAsync(STOCK).join();
@@ -121,8 +121,8 @@ class TenantPropagationTests {
 	void futureWithoutADecoratorFailsStartupEvenInALazyBean() {
 		this.application.withBean(Sales.class, Sales::new, (definition) -> definition.setLazyInit(true))
 			.run((context) -> assertThat(context).getFailure()
-				.hasMessageContainingAll("returns a future (future)", "@Bean TaskDecorator copyTenant()",
-						"@Bean TaskDecorator noPropagation() { return (task) -> task; }"));
+				.hasMessageContainingAll("returns a future (future)", "TaskDecorator lockTaskDecorator() { return (task) -> { String tenant",
+						"TaskDecorator lockTaskDecorator() { return (task) -> task; }"));
 	}
 
 	@Test
@@ -149,7 +149,7 @@ class TenantPropagationTests {
 	}
 
 	private ApplicationContextRunner withoutPropagation() {
-		return this.shop.withBean(TaskDecorator.class, () -> (task) -> task);
+		return this.shop.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task);
 	}
 
 	private void assertRejected(Style style, ApplicationContext context, String text) {

@@ -42,7 +42,7 @@ class AsynchronousTransactionRuleTests {
 		.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class,
 				DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class,
 				DistributedLockTransactionAutoConfiguration.class, ReactiveLockAutoConfiguration.class))
-		.withBean(TaskDecorator.class, () -> (task) -> task)
+		.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task)
 		.withBean(Payments.class)
 		.withPropertyValues("distributed-lock.store=memory");
 

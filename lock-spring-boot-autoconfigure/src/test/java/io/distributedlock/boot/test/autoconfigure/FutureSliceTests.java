@@ -32,7 +32,7 @@ class FutureSliceTests {
 	void importedDecoratorReplacesTheSubstitute() {
 		TaskDecorator decorator = (task) -> task;
 		this.runner.withUserConfiguration(Slice.class)
-			.withBean(TaskDecorator.class, () -> decorator)
+			.withBean("lockTaskDecorator", TaskDecorator.class, () -> decorator)
 			.run((context) -> assertThat(context).getBean(TaskDecorator.class).isSameAs(decorator));
 	}
 

@@ -20,7 +20,7 @@ import org.springframework.core.task.TaskDecorator;
 class AspectsApplication {
 
 	@Bean
-	TaskDecorator noPropagation() {
+	TaskDecorator lockTaskDecorator() {
 		return (task) -> task;
 	}
 

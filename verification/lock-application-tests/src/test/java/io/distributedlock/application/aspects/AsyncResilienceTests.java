@@ -133,7 +133,7 @@ class AsyncResilienceTests {
 	static class Application {
 
 		@Bean
-		TaskDecorator noPropagation() {
+		TaskDecorator lockTaskDecorator() {
 			return (task) -> task;
 		}
 

@@ -95,7 +95,7 @@ class OrderOfAspectsTests {
 	static class Application {
 
 		@Bean
-		TaskDecorator noPropagation() {
+		TaskDecorator lockTaskDecorator() {
 			return (task) -> task;
 		}
 

@@ -84,7 +84,7 @@ class RequestRecipesTests {
 				@DistributedLock(name = "export", waitTime = "0s")
 				public CompletableFuture<Void> future() { return CompletableFuture.completedFuture(null); }
 				@org.springframework.context.annotation.Bean
-				static org.springframework.core.task.TaskDecorator noPropagation() { return (task) -> task; }
+				static org.springframework.core.task.TaskDecorator lockTaskDecorator() { return (task) -> task; }
 			}
 			""";
 

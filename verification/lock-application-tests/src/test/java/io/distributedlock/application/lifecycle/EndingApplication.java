@@ -28,7 +28,7 @@ class EndingApplication {
 	static final String ENDING = "ending";
 
 	@Bean
-	TaskDecorator noPropagation() {
+	TaskDecorator lockTaskDecorator() {
 		return (task) -> task;
 	}
 

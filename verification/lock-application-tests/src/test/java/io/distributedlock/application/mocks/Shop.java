@@ -53,7 +53,7 @@ class Shop {
 	static class Application {
 
 		@Bean
-		TaskDecorator noPropagation() {
+		TaskDecorator lockTaskDecorator() {
 			return (task) -> task;
 		}
 

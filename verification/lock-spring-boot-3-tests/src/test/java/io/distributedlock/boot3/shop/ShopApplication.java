@@ -18,7 +18,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 public class ShopApplication {
 
 	@Bean
-	TaskDecorator noPropagation() {
+	TaskDecorator lockTaskDecorator() {
 		return (task) -> task;
 	}
 
