@@ -1,5 +1,7 @@
 package io.distributedlock.spring.expression;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 
 import io.distributedlock.text.KeyText.UnusableValueException;
@@ -66,6 +68,29 @@ public final class LockExpression {
 	}
 
 	/**
+	 * Rejects a kept key that contains none of the values that it should have.
+	 * @throws EvaluationException if unrelated calls would be duplicates
+	 */
+	public static void requireValue(List<LockExpression> key, @Nullable Object target, @Nullable Object[] arguments) {
+		List<String> missing = new ArrayList<>();
+		for (LockExpression part : key) {
+			if (!part.analysis.plain()) {
+				List<String> ofPart = (part.argument < 0) ? part.evaluator.findMissing(target, arguments) : null;
+				if (ofPart == null) {
+					return;
+				}
+				missing.addAll(ofPart);
+			}
+		}
+		if (!missing.isEmpty()) {
+			key.getFirst().site.confirmation().requireForCall(() -> "The key has no value, because " + String.join(" and ", missing)
+					+ ((missing.size() > 1) ? " are" : " is") + " null or empty. With keepFor, the call would be a duplicate of unrelated calls."
+					+ " Pass a value. To run such calls without the lock, set condition = \"!T(org.springframework.util.ObjectUtils).isEmpty("
+					+ missing.getFirst() + ")\".");
+		}
+	}
+
+	/**
 	 * Gives the argument that the expression stands for.
 	 * @return its index, or -1 if the expression is more than one variable
 	 */
@@ -108,6 +133,14 @@ public final class LockExpression {
 	interface Evaluator {
 
 		@Nullable Object evaluate(@Nullable Object target, @Nullable Object[] arguments);
+
+		/**
+		 * Returns the null or empty values that the expression reads, or null if it also
+		 * has another value.
+		 */
+		default @Nullable List<String> findMissing(@Nullable Object target, @Nullable Object[] arguments) {
+			return null;
+		}
 
 	}
 

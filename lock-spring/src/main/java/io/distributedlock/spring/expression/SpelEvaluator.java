@@ -22,6 +22,7 @@ import org.springframework.expression.spel.support.ReflectiveMethodResolver;
 import org.springframework.expression.spel.support.ReflectivePropertyAccessor;
 import org.springframework.expression.spel.support.StandardEvaluationContext;
 import org.springframework.expression.spel.support.StandardTypeLocator;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Evaluates one SpEL expression. The accessors and resolvers cache their reflective
@@ -46,8 +47,11 @@ final class SpelEvaluator implements LockExpression.Evaluator {
 
 	private final Sums sums;
 
+	private final SingletonSupplier<RequestValues> values;
+
 	SpelEvaluator(SpelExpression expression, ExpressionSite site, Attribute attribute, Sums sums) {
 		this.sums = sums;
+		this.values = SingletonSupplier.of(() -> new RequestValues(expression.getAST()));
 		this.expression = expression;
 		this.site = site;
 		this.types = new StandardTypeLocator(site.targetClass().getClassLoader());
@@ -78,6 +82,11 @@ final class SpelEvaluator implements LockExpression.Evaluator {
 		}
 		this.sums.check(value, context, this.expression.getExpressionString(), this.site);
 		return this.concatenation.checkProjections(value, context);
+	}
+
+	@Override
+	public @Nullable List<String> findMissing(@Nullable Object target, @Nullable Object[] arguments) {
+		return this.values.obtain().findMissing(new Context(target, arguments));
 	}
 
 	private final class Context extends StandardEvaluationContext {

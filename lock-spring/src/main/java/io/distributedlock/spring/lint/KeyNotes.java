@@ -39,6 +39,10 @@ public record KeyNotes(List<AnnotationProblem> warnings, List<Subject> subjects,
 			warnings.addAll(rules.check(Attribute.CONDITION, key.condition()));
 		}
 		new SharedLocks(key.site()).check(key, operation.keeps());
+		if (operation.keeps()) {
+			JoinedValues.check(key);
+			new HiddenSubtypes(key).check();
+		}
 		quotesIn(key.annotation().getString("name"), key.name()).ifPresent(warnings::add);
 		return new KeyNotes(warnings,
 				key.named() ? List.of() : NamelessKeys.subjects(key.parts(), key.lockAll(), key.site()),

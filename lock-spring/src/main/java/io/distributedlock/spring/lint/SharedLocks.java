@@ -153,6 +153,10 @@ final class SharedLocks {
 		return new ExpressionRules(this.site, true).firstValid(Attribute.KEY, proposals).stream();
 	}
 
+	static String writeKey(Stream<String> parts) {
+		return parts.map((part) -> "\"" + part.replace("\"", "\\\"") + "\"").collect(Collectors.joining(", ", "Write key = { ", " }."));
+	}
+
 	private static String write(String name, List<String> key) {
 		String parts = key.stream().map((part) -> "\"" + part + "\"").collect(Collectors.joining(", "));
 		return "Write name = \"" + name + "\""
