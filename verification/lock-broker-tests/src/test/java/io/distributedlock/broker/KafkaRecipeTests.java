@@ -12,6 +12,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -23,6 +24,7 @@ import io.distributedlock.LockContext;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.testsupport.TestTimes;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -39,6 +41,7 @@ import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.KafkaTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
  * Runs the locked Kafka listener with an outage, contention, a lost lock and other
@@ -82,7 +85,9 @@ class KafkaRecipeTests {
 	@AfterEach
 	void stopApplication() throws IOException {
 		logging().resetTurboFilterList();
-		this.recipe.close();
+		if (this.recipe != null) {
+			this.recipe.close();
+		}
 	}
 
 	@Test
@@ -156,6 +161,58 @@ class KafkaRecipeTests {
 		}
 		assertThat(deadLetters).containsExactly("blocked");
 		assertThat(this.calls).containsExactly("next");
+	}
+
+	@Test
+	void defaultErrorHandlerFailsStartupWithTheBeanOfTheRecipe() throws IOException {
+		String page = Recipe.page();
+		String bean = page.substring(page.indexOf("@Bean"), page.indexOf("return handler;")).replaceAll("//.*", "").replaceAll("\\s+", " ");
+		assertThat(rejection(KafkaRecipeTests::withoutHandler)).contains("discard the record", bean);
+	}
+
+	@Test
+	void lockedHandlerMethodOfAListenerClassFailsStartup() throws IOException {
+		assertThat(rejection((code) -> withoutHandler(code).replace("@KafkaListener(topics = \"shipments\")", "@org.springframework.kafka.annotation.KafkaHandler")
+			.replace("@Configuration", "@Configuration @KafkaListener(topics = \"shipments\")"))).contains("discard the record");
+	}
+
+	@Test
+	void customFactoryThatIgnoresTheHandlerFailsStartupUntilItReceivesIt() throws IOException {
+		String factory = """
+				@Bean static org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory<Object, Object> custom(
+						org.springframework.kafka.core.ConsumerFactory<Object, Object> consumers, CommonErrorHandler errors) {
+					var factory = new org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory<Object, Object>();
+					factory.setConsumerFactory(consumers); %s return factory;
+				}
+				@KafkaListener(containerFactory = "custom",\s""";
+		assertThat(rejection((code) -> code.replace("@KafkaListener(", factory.formatted("")))).contains("'custom'");
+		start((code) -> code.replace("@KafkaListener(", factory.formatted("factory.setCommonErrorHandler(errors);")), NO_WAIT);
+	}
+
+	@Test
+	void transactionalContainerStartsWithTheSuggestedProcessor() throws IOException {
+		String transactions = "spring.kafka.producer.transaction-id-prefix=tx-";
+		String bean = rejection(KafkaRecipeTests::withoutHandler, transactions).replaceAll("(?s).*(@Bean .*; }).*", "$1");
+		this.recipe = new Recipe(LISTENER, this.directory, (code) -> withoutHandler(code).replace("@KafkaListener(", bean + " @KafkaListener("));
+		assertThat(this.recipe.start(Map.of(), broker.property(), transactions, "spring.kafka.listener.auto-startup=false").containsBean("kafkaRollbackProcessor")).isTrue();
+	}
+
+	@Test
+	void listenerWhoseFallbackHandlesAllLockExceptionsNeedsNoHandler() throws IOException {
+		start((code) -> withoutHandler(code).replace("@KafkaListener(", "void park(String orderId, LockException ex) {} @KafkaListener(")
+			.replace("\"#orderId\"", "\"#orderId\", fallback = \"park\""), NO_WAIT);
+		assertThat(this.application.containsBean("kafkaErrorHandler")).isFalse();
+	}
+
+	private static String withoutHandler(String code) {
+		return code.replace("@Bean", "");
+	}
+
+	private String rejection(UnaryOperator<String> edit, String... properties) throws IOException {
+		try (Recipe rejected = new Recipe(LISTENER, this.directory, edit)) {
+			String[] all = Stream.concat(Stream.of(broker.property()), Stream.of(properties)).toArray(String[]::new);
+			return assertThatExceptionOfType(InvalidDistributedLockException.class).isThrownBy(() -> rejected.start(Map.of(), all)).actual().getMessage();
+		}
 	}
 
 	private void assertRetryAfterBackOff(Runnable firstCall) {
