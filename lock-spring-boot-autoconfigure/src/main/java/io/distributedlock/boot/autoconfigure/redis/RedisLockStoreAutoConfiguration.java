@@ -71,9 +71,14 @@ public final class RedisLockStoreAutoConfiguration {
 	}
 
 	@Bean
+	static RedissonNameMappers distributedLockRedissonNameMappers() {
+		return new RedissonNameMappers();
+	}
+
+	@Bean
 	static RedissonNameMapperCheck redissonNameMapperCheck(ConfigurableListableBeanFactory beanFactory,
-			DistributedLockProperties properties, Environment environment) {
-		return new RedissonNameMapperCheck(beanFactory, properties, environment);
+			DistributedLockProperties properties, Environment environment, RedissonNameMappers mappers) {
+		return new RedissonNameMapperCheck(beanFactory, properties, environment, mappers);
 	}
 
 	@Bean

@@ -1,5 +1,10 @@
 package io.distributedlock.boot.autoconfigure.redis;
 
+import java.util.List;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LockRequest;
+import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.store.redis.RedisLockStore;
@@ -23,6 +28,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 /**
  * Tests for {@link RedissonNameMapperCheck}.
@@ -62,6 +68,32 @@ class RedissonNameMapperCheckTests {
 	}
 
 	@Test
+	void mapperThatChangesNoNameStartsAndRejectsCallsOnceItDoes() {
+		TenantPrefix mapper = new TenantPrefix();
+		run(new Config().setNameMapper(mapper), (context) -> {
+			LockTemplate locks = context.getBean(LockTemplate.class);
+			LockRequest request = LockRequest.of("stock", 1);
+			mapper.tenant.set("red:");
+			assertThatIllegalStateException().isThrownBy(() -> locks.acquire(request)).withMessageContainingAll("NameMapper", "distributed-lock.redis.prefix");
+			assertThatIllegalStateException().isThrownBy(() -> locks.acquireAsync(request));
+			assertThatIllegalStateException().isThrownBy(() -> locks.acquireAll(List.of(request)));
+			mapper.tenant.remove();
+			locks.acquire(request).release();
+		});
+	}
+
+	@Test
+	void explicitPrefixAllowsCallsWhileTheMapperChangesNames() {
+		TenantPrefix mapper = new TenantPrefix();
+		run(new Config().setNameMapper(mapper), (context) -> {
+			mapper.tenant.set("red:");
+			try (Lease lease = context.getBean(LockTemplate.class).acquire(LockRequest.of("stock", 1))) {
+				assertThat(lease.isHeld()).isTrue();
+			}
+		}, "distributed-lock.redis.prefix=lock:");
+	}
+
+	@Test
 	void mapperIsAcceptedIfNoLockUsesRedis() {
 		run(new Config().setNameMapper(new EnvironmentPrefix()),
 				(context) -> assertThat(context).hasSingleBean(RedisLockStore.class), "distributed-lock.store=memory",
@@ -95,6 +127,22 @@ class RedissonNameMapperCheckTests {
 		@Override
 		public String unmap(String name) {
 			return name.substring("prod:".length());
+		}
+
+	}
+
+	static class TenantPrefix implements NameMapper {
+
+		final ThreadLocal<String> tenant = ThreadLocal.withInitial(() -> "");
+
+		@Override
+		public String map(String name) {
+			return this.tenant.get() + name;
+		}
+
+		@Override
+		public String unmap(String name) {
+			return name.substring(this.tenant.get().length());
 		}
 
 	}
