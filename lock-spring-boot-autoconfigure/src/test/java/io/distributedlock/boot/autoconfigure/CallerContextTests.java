@@ -83,36 +83,40 @@ class CallerContextTests {
 
 	@Test
 	void methodWithAFutureSeesTheContextOfItsCaller() {
-		this.runner.withBean("lockTaskDecorator", TaskDecorator.class, CallerContextTests::userDecorator).run((context) -> {
-			Shop shop = context.getBean(Shop.class);
-			assertThat(shop.future()).succeedsWithin(PATIENCE).isEqualTo("ada");
-			assertThat(shop.stage()).succeedsWithin(PATIENCE).isEqualTo("ada");
-		});
+		this.runner.withBean("lockTaskDecorator", TaskDecorator.class, CallerContextTests::userDecorator)
+			.run((context) -> {
+				Shop shop = context.getBean(Shop.class);
+				assertThat(shop.future()).succeedsWithin(PATIENCE).isEqualTo("ada");
+				assertThat(shop.stage()).succeedsWithin(PATIENCE).isEqualTo("ada");
+			});
 	}
 
 	@Test
 	void methodThatHasWaitedForItsLockSeesTheContextOfItsOwnCaller() {
-		this.runner.withBean("lockTaskDecorator", TaskDecorator.class, CallerContextTests::userDecorator).run((context) -> {
-			Shop shop = context.getBean(Shop.class);
-			CompletableFuture<String> waiting;
-			try (Lease lease = holdStock(context)) {
-				assertThat(lease.isHeld()).isTrue();
-				waiting = shop.future();
-				USER.set("grace");
-			}
-			assertThat(waiting).succeedsWithin(PATIENCE).isEqualTo("ada");
-			assertThat(shop.future()).succeedsWithin(PATIENCE).isEqualTo("grace");
-		});
+		this.runner.withBean("lockTaskDecorator", TaskDecorator.class, CallerContextTests::userDecorator)
+			.run((context) -> {
+				Shop shop = context.getBean(Shop.class);
+				CompletableFuture<String> waiting;
+				try (Lease lease = holdStock(context)) {
+					assertThat(lease.isHeld()).isTrue();
+					waiting = shop.future();
+					USER.set("grace");
+				}
+				assertThat(waiting).succeedsWithin(PATIENCE).isEqualTo("ada");
+				assertThat(shop.future()).succeedsWithin(PATIENCE).isEqualTo("grace");
+			});
 	}
 
 	@Test
 	void fallbackSeesTheContextOfItsCaller() {
-		this.runner.withBean("lockTaskDecorator", TaskDecorator.class, CallerContextTests::userDecorator).run((context) -> {
-			try (Lease lease = holdStock(context)) {
-				assertThat(lease.isHeld()).isTrue();
-				assertThat(context.getBean(Shop.class).impatient()).succeedsWithin(PATIENCE).isEqualTo("ada, later");
-			}
-		});
+		this.runner.withBean("lockTaskDecorator", TaskDecorator.class, CallerContextTests::userDecorator)
+			.run((context) -> {
+				try (Lease lease = holdStock(context)) {
+					assertThat(lease.isHeld()).isTrue();
+					assertThat(context.getBean(Shop.class).impatient()).succeedsWithin(PATIENCE)
+						.isEqualTo("ada, later");
+				}
+			});
 	}
 
 	@Test
@@ -177,7 +181,8 @@ class CallerContextTests {
 
 	@Test
 	void contextPropagationOfMicrometerReachesMethodsWithAFuture() {
-		withUserInTheContext(() -> this.runner.withPropertyValues("spring.task.execution.propagate-context=true").withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task)
+		withUserInTheContext(() -> this.runner.withPropertyValues("spring.task.execution.propagate-context=true")
+			.withBean("lockTaskDecorator", TaskDecorator.class, () -> (task) -> task)
 			.run((context) -> assertThat(context.getBean(Shop.class).future()).succeedsWithin(PATIENCE)
 				.isEqualTo("ada")));
 	}

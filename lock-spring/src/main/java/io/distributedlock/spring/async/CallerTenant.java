@@ -106,11 +106,12 @@ public final class CallerTenant {
 				+ " the flow, as in withContext(TENANT.asContextElement()) { ... }.");
 
 		/**
-		 * The source code of a bean that copies a thread-local value. With a second default
-		 * candidate, the executors of Spring Boot 3 would apply no decorator at all.
+		 * The source code of a bean that copies a thread-local value. With a second
+		 * default candidate, the executors of Spring Boot 3 would apply no decorator at
+		 * all.
 		 */
 		public static final String DECORATOR = "@Bean(defaultCandidate = false) TaskDecorator lockTaskDecorator() {"
- + " return (task) -> {"
+				+ " return (task) -> {"
 				+ " String tenant = TENANT.get(); return () -> { String previous = TENANT.get(); TENANT.set(tenant);"
 				+ " try { task.run(); } finally { TENANT.set(previous); } }; }; }";
 

@@ -21,7 +21,9 @@ import org.springframework.core.task.TaskDecorator;
  */
 public final class MethodThreads implements Executor {
 
-	/** The bean with which an application declares what follows a call to these threads. */
+	/**
+	 * The bean with which an application declares what follows a call to these threads.
+	 */
 	public static final String DECORATOR_BEAN = "lockTaskDecorator";
 
 	/** With virtual threads there is no bound. */

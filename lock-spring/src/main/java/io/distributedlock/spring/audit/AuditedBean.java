@@ -32,7 +32,8 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
  */
 public record AuditedBean(String name, Class<?> type, @Nullable BeanDefinition definition, @Nullable Object instance,
 		boolean proxied, List<AnnotatedElement> annotated, List<MethodLock> locks, boolean hasInvalidAnnotations,
-		boolean injectedEarly, boolean unfinished, DefaultDistributedLockAdvisor advisor, ConfigurableListableBeanFactory factory) {
+		boolean injectedEarly, boolean unfinished, DefaultDistributedLockAdvisor advisor,
+		ConfigurableListableBeanFactory factory) {
 
 	boolean isIntercepted(Method method) {
 		return this.advisor.getPointcut().getMethodMatcher().matches(method, this.type);

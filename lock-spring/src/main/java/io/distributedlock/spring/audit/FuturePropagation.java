@@ -42,7 +42,8 @@ final class FuturePropagation {
 			.filter((operation) -> !runsOnAsyncExecutor(operation.method(), type, bean.factory()))
 			.toList();
 		// Any other decorator may have been written for logging or tracing alone.
-		if (moved.isEmpty() || !bean.advisor().isEnabled() || bean.factory().containsBean(MethodThreads.DECORATOR_BEAN)) {
+		if (moved.isEmpty() || !bean.advisor().isEnabled()
+				|| bean.factory().containsBean(MethodThreads.DECORATOR_BEAN)) {
 			return Stream.empty();
 		}
 		String methods = moved.stream()

@@ -51,24 +51,32 @@ final class KafkaListeners {
 	}
 
 	static Stream<Finding> check(AuditedBean bean) {
-		if (bean.unfinished() || !bean.factory().containsBean(KAFKA + "config.internalKafkaListenerAnnotationProcessor") || !bean.advisor().isEnabled()) {
+		if (bean.unfinished() || !bean.factory().containsBean(KAFKA + "config.internalKafkaListenerAnnotationProcessor")
+				|| !bean.advisor().isEnabled()) {
 			return Stream.empty();
 		}
-		return bean.locks().stream().map(MethodLock::operation)
-			.filter((lock) -> !(lock.fallback().answersOutage() && (lock.skipsRefused() || lock.fallback().answersContention())))
+		return bean.locks()
+			.stream()
+			.map(MethodLock::operation)
+			.filter((lock) -> !(lock.fallback().answersOutage()
+					&& (lock.skipsRefused() || lock.fallback().answersContention())))
 			.flatMap((lock) -> listeners(lock.method(), bean.type()))
 			.filter((listener) -> !hasOwnHandling(listener, bean.factory()))
 			.map((listener) -> resolve(listener.getString("containerFactory"), bean.factory()))
 			.map((name) -> name.isEmpty() ? "kafkaListenerContainerFactory" : name)
 			.distinct()
 			.filter(bean.factory()::containsBean)
-			.flatMap((name) -> findRemedy(bean.factory().getBean(name)).map((remedy) -> Finding.error(bean.type().getName(), PROBLEM.formatted(name), remedy)).stream());
+			.flatMap((name) -> findRemedy(bean.factory().getBean(name))
+				.map((remedy) -> Finding.error(bean.type().getName(), PROBLEM.formatted(name), remedy))
+				.stream());
 	}
 
 	private static Stream<MergedAnnotation<?>> listeners(Method method, Class<?> type) {
 		MergedAnnotations ofMethod = annotations(method);
-		MergedAnnotations declaring = ofMethod.isPresent(KAFKA + "annotation.KafkaHandler") ? annotations(type) : ofMethod;
-		return declaring.isPresent(KAFKA + "annotation.RetryableTopic") ? Stream.empty() : declaring.stream(KAFKA + "annotation.KafkaListener").map((listener) -> listener);
+		MergedAnnotations declaring = ofMethod.isPresent(KAFKA + "annotation.KafkaHandler") ? annotations(type)
+				: ofMethod;
+		return declaring.isPresent(KAFKA + "annotation.RetryableTopic") ? Stream.empty()
+				: declaring.stream(KAFKA + "annotation.KafkaListener").map((listener) -> listener);
 	}
 
 	private static MergedAnnotations annotations(AnnotatedElement element) {
@@ -79,9 +87,14 @@ final class KafkaListeners {
 		if (!listener.getString("errorHandler").isEmpty() || !listener.getString("containerPostProcessor").isEmpty()) {
 			return true;
 		}
-		Class<?> retries = ClassUtils.resolveClassName(KAFKA + "retrytopic.RetryTopicConfiguration", beans.getBeanClassLoader());
-		String[] topics = Stream.of(listener.getStringArray("topics")).map((topic) -> resolve(topic, beans)).toArray(String[]::new);
-		return beans.getBeanProvider(retries).stream().anyMatch((each) -> Boolean.TRUE.equals(call(each, "hasConfigurationForTopics", (Object) topics)));
+		Class<?> retries = ClassUtils.resolveClassName(KAFKA + "retrytopic.RetryTopicConfiguration",
+				beans.getBeanClassLoader());
+		String[] topics = Stream.of(listener.getStringArray("topics"))
+			.map((topic) -> resolve(topic, beans))
+			.toArray(String[]::new);
+		return beans.getBeanProvider(retries)
+			.stream()
+			.anyMatch((each) -> Boolean.TRUE.equals(call(each, "hasConfigurationForTopics", (Object) topics)));
 	}
 
 	private static String resolve(String text, ConfigurableListableBeanFactory beans) {
@@ -98,8 +111,10 @@ final class KafkaListeners {
 		if (call(call(container, "getContainerProperties"), "getKafkaAwareTransactionManager") == null) {
 			return Optional.of(HANDLER);
 		}
-		// Each container creates its own default, whereas a configured processor is shared.
-		boolean configured = call(container, "getAfterRollbackProcessor") == call(createContainer(factory), "getAfterRollbackProcessor");
+		// Each container creates its own default, whereas a configured processor is
+		// shared.
+		boolean configured = call(container, "getAfterRollbackProcessor") == call(createContainer(factory),
+				"getAfterRollbackProcessor");
 		return configured ? Optional.empty() : Optional.of(PROCESSOR);
 	}
 
@@ -108,7 +123,8 @@ final class KafkaListeners {
 			return call(factory, "createContainer", (Object) new String[] { "distributed-lock-audit" });
 		}
 		catch (RuntimeException ex) {
-			logger.debug("The error handler is not checked, because the factory customizes each listener's container", ex);
+			logger.debug("The error handler is not checked, because the factory customizes each listener's container",
+					ex);
 			return null;
 		}
 	}
@@ -118,7 +134,8 @@ final class KafkaListeners {
 		Method method = (target != null) ? ReflectionUtils.findMethod(target.getClass(), name, types) : null;
 		if (method == null) {
 			// A native image has no such metadata.
-			Assert.state(NativeDetector.inNativeImage(), () -> "This version of Spring Kafka is not supported, because it has no method " + name);
+			Assert.state(NativeDetector.inNativeImage(),
+					() -> "This version of Spring Kafka is not supported, because it has no method " + name);
 			return null;
 		}
 		ReflectionUtils.makeAccessible(method);

@@ -58,10 +58,12 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 
 	private static final Pattern COROUTINE_VARIABLE = Pattern.compile("[LIJZCBSFD]\\$\\d+");
 
-	private static final Pattern CONVERSIONS = Pattern.compile("java/.*\\.(valueOf|intValue|longValue|toString|parseLong|parseInt|fromString)"
-			+ "|kotlin/coroutines/jvm/internal/Boxing\\.box\\w+");
+	private static final Pattern CONVERSIONS = Pattern
+		.compile("java/.*\\.(valueOf|intValue|longValue|toString|parseLong|parseInt|fromString)"
+				+ "|kotlin/coroutines/jvm/internal/Boxing\\.box\\w+");
 
-	private static final Pattern SINGLETONS = Pattern.compile("java/util/((List|Set)\\.of|Collections\\.singleton(List)?)");
+	private static final Pattern SINGLETONS = Pattern
+		.compile("java/util/((List|Set)\\.of|Collections\\.singleton(List)?)");
 
 	private final List<Call> calls = new ArrayList<>();
 
@@ -271,7 +273,8 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 
 	private static Value element(List<Value> operands) {
 		String index = (operands.getLast() instanceof Expression known) ? known.text() : Expression.UNKNOWN;
-		return (operands.getFirst() instanceof Expression container) ? new Expression(container.text() + "[" + index + "]") : Known.NOTHING;
+		return (operands.getFirst() instanceof Expression container)
+				? new Expression(container.text() + "[" + index + "]") : Known.NOTHING;
 	}
 
 	private void invokeDynamic(InvokeDynamicInstruction call) {
@@ -285,7 +288,8 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 			};
 			String owner = body.owner().descriptorString().replaceFirst("^L(.*);$", "$1");
 			int slots = parameterSlots(body.invocationType());
-			captured.addAll(Collections.nCopies(Math.max(0, slots - captured.size()), new Expression(Expression.ELEMENT)));
+			captured
+				.addAll(Collections.nCopies(Math.max(0, slots - captured.size()), new Expression(Expression.ELEMENT)));
 			this.calls.add(new Call(opcode, owner, body.methodName(), body.lookupDescriptor(), captured, this.line));
 		}
 		push(Known.NOTHING, TypeKind.from(call.typeSymbol().returnType()).slotSize());

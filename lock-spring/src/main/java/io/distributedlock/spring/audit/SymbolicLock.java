@@ -51,8 +51,8 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 		LockOperation needed = other.operation;
 		if (!this.operation.name().equals(needed.name()) || this.operation.global() != needed.global()
 				|| !Objects.equals(this.operation.settings().store(), needed.settings().store())
-				|| (this.operation.mode() == LockMode.READ && needed.mode() != LockMode.READ)
-				|| !condition().stream().allMatch((own) -> !own.contains(Expression.UNKNOWN) && other.condition().contains(own))) {
+				|| (this.operation.mode() == LockMode.READ && needed.mode() != LockMode.READ) || !condition().stream()
+					.allMatch((own) -> !own.contains(Expression.UNKNOWN) && other.condition().contains(own))) {
 			return false;
 		}
 		return other.keys().stream().allMatch((key) -> keys().stream().anyMatch((own) -> own.covers(key)));
@@ -71,7 +71,8 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	 * is not the case if the condition depends on the arguments of the entry method.
 	 */
 	boolean mayBeExempt() {
-		return condition().stream().anyMatch((condition) -> condition.contains(Expression.UNKNOWN) || !condition.contains("#p"));
+		return condition().stream()
+			.anyMatch((condition) -> condition.contains(Expression.UNKNOWN) || !condition.contains("#p"));
 	}
 
 	private Duration minHold() {
@@ -84,16 +85,22 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	}
 
 	private List<String> condition() {
-		return Stream.ofNullable(this.operation.condition()).map((condition) -> rewrite(condition.analysis().source())).toList();
+		return Stream.ofNullable(this.operation.condition())
+			.map((condition) -> rewrite(condition.analysis().source()))
+			.toList();
 	}
 
 	private List<Key> keys() {
 		if (this.operation.lockAll().isEmpty()) {
-			return List.of(new Key(this.operation.key().stream().map((part) -> part(part.analysis().source(), typeOf(part))).toList(), false));
+			return List.of(new Key(
+					this.operation.key().stream().map((part) -> part(part.analysis().source(), typeOf(part))).toList(),
+					false));
 		}
 		return this.operation.lockAll().stream().flatMap((each) -> {
 			if (each.analysis().ast() instanceof InlineList list) {
-				return KeyConcatenation.children(list).stream().map((key) -> new Key(List.of(part(key.toStringAST(), Object.class)), false));
+				return KeyConcatenation.children(list)
+					.stream()
+					.map((key) -> new Key(List.of(part(key.toStringAST(), Object.class)), false));
 			}
 			return Stream.of(new Key(List.of(part(each.analysis().source(), typeOf(each))), true));
 		}).toList();
@@ -107,12 +114,14 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	private Part part(@Nullable String source, Class<?> type) {
 		String text = rewrite(source);
 		List<Field> fields = KeyText.isScalar(type) ? List.of() : KeyText.fields(type);
-		return new Part(text, (fields.size() == 1) ? text + "." + fields.getFirst().getName().toLowerCase(Locale.ROOT) : text,
+		return new Part(text,
+				(fields.size() == 1) ? text + "." + fields.getFirst().getName().toLowerCase(Locale.ROOT) : text,
 				type.isArray() || Iterable.class.isAssignableFrom(type));
 	}
 
 	private String rewrite(@Nullable String expression) {
-		String source = (expression != null) ? POSITION.matcher(expression).replaceAll("#p$2").replaceAll("\\.get\\(([^()]+)\\)", "[$1]") : null;
+		String source = (expression != null)
+				? POSITION.matcher(expression).replaceAll("#p$2").replaceAll("\\.get\\(([^()]+)\\)", "[$1]") : null;
 		if (source == null || DEPENDS_ON_METHOD.matcher(source).find()) {
 			return Expression.UNKNOWN;
 		}
@@ -149,8 +158,8 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 			}
 			// A collection as one key is not the lock of any of its elements.
 			return this.parts.size() == other.parts.size() && IntStream.range(0, this.parts.size())
-				.allMatch((i) -> this.parts.get(i).isSame(other.parts.get(i))
-						&& (this.several == other.several || !(this.parts.get(i).collection() && other.parts.get(i).collection())));
+				.allMatch((i) -> this.parts.get(i).isSame(other.parts.get(i)) && (this.several == other.several
+						|| !(this.parts.get(i).collection() && other.parts.get(i).collection())));
 		}
 
 	}
@@ -165,14 +174,15 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	private record Part(String text, String content, boolean collection) {
 
 		boolean isSame(Part other) {
-			return !this.text.contains(Expression.UNKNOWN) && (this.text.equals(other.text) || this.content.equals(other.content));
+			return !this.text.contains(Expression.UNKNOWN)
+					&& (this.text.equals(other.text) || this.content.equals(other.content));
 		}
 
 		boolean mayContain(Part other) {
 			Matcher path = COLLECTION.matcher(this.text);
 			boolean projects = this.text.contains("[");
-			return (this.collection || projects) && (other.text.contains(Expression.ELEMENT)
-					|| (path.find() && (other.text.contains(path.group() + ".") || other.text.contains(path.group() + "["))));
+			return (this.collection || projects) && (other.text.contains(Expression.ELEMENT) || (path.find()
+					&& (other.text.contains(path.group() + ".") || other.text.contains(path.group() + "["))));
 		}
 
 	}

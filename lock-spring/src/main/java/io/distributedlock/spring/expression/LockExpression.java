@@ -83,10 +83,12 @@ public final class LockExpression {
 			}
 		}
 		if (!missing.isEmpty()) {
-			key.getFirst().site.confirmation().requireForCall(() -> "The key has no value, because " + String.join(" and ", missing)
-					+ ((missing.size() > 1) ? " are" : " is") + " null or empty. With keepFor, the call would be a duplicate of unrelated calls."
-					+ " Pass a value. To run such calls without the lock, set condition = \"!T(org.springframework.util.ObjectUtils).isEmpty("
-					+ missing.getFirst() + ")\".");
+			key.getFirst().site.confirmation()
+				.requireForCall(() -> "The key has no value, because " + String.join(" and ", missing)
+						+ ((missing.size() > 1) ? " are" : " is")
+						+ " null or empty. With keepFor, the call would be a duplicate of unrelated calls."
+						+ " Pass a value. To run such calls without the lock, set condition = \"!T(org.springframework.util.ObjectUtils).isEmpty("
+						+ missing.getFirst() + ")\".");
 		}
 	}
 

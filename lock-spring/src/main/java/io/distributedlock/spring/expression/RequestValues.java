@@ -24,7 +24,8 @@ final class RequestValues {
 
 	private static final Pattern ARGUMENT = Pattern.compile("(?s)(#(?!root\\b|this\\b)|(#root\\.)?args\\b).*");
 
-	private static final Pattern OTHER_CODE = Pattern.compile("(?s)(@|(#root\\.)?target\\b|T\\((?!(java\\.lang\\.)?String\\)|java\\.util\\.Objects\\))).*\\)");
+	private static final Pattern OTHER_CODE = Pattern
+		.compile("(?s)(@|(#root\\.)?target\\b|T\\((?!(java\\.lang\\.)?String\\)|java\\.util\\.Objects\\))).*\\)");
 
 	private final List<SpelNode> paths = new ArrayList<>();
 
@@ -38,7 +39,8 @@ final class RequestValues {
 	}
 
 	private void collect(SpelNode node) {
-		String text = (node instanceof CompoundExpression || node instanceof VariableReference) ? node.toStringAST() : "";
+		String text = (node instanceof CompoundExpression || node instanceof VariableReference) ? node.toStringAST()
+				: "";
 		if (ARGUMENT.matcher(text).matches()) {
 			this.paths.add(node);
 			return;

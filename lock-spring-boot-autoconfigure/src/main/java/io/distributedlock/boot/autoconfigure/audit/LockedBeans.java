@@ -120,9 +120,10 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		if (this.advisor != null && bean.proxied() && bean.instance() instanceof Advised proxy && !proxy.isFrozen()) {
 			List<Finding> findings = this.audit.get().checkKeys(describe(List.of(bean), true));
 			if (findings.stream().anyMatch(Finding::fatal)) {
-				proxy.addAdvisor(0, new DefaultPointcutAdvisor(Objects.requireNonNull(this.advisor).getPointcut(), (MethodInterceptor) (_) -> {
-					throw failure(findings);
-				}));
+				proxy.addAdvisor(0, new DefaultPointcutAdvisor(Objects.requireNonNull(this.advisor).getPointcut(),
+						(MethodInterceptor) (_) -> {
+							throw failure(findings);
+						}));
 			}
 		}
 	}
@@ -227,7 +228,8 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 
 	private @Nullable Class<?> annotatedClass(String beanName) {
 		Class<?> type = targetClass(beanName);
-		return (type == null || ScopedObject.class.isAssignableFrom(type) || LockAnnotations.elements(type).isEmpty()) ? null : type;
+		return (type == null || ScopedObject.class.isAssignableFrom(type) || LockAnnotations.elements(type).isEmpty())
+				? null : type;
 	}
 
 	private @Nullable Class<?> targetClass(String beanName) {
@@ -269,7 +271,8 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		return application;
 	}
 
-	private AuditedBean audited(Candidate bean, LockedClass locked, DefaultDistributedLockAdvisor advisor, boolean unfinished) {
+	private AuditedBean audited(Candidate bean, LockedClass locked, DefaultDistributedLockAdvisor advisor,
+			boolean unfinished) {
 		BeanDefinition definition = definition(bean);
 		// Spring has created a proxy, but it is opaque or another object wraps it.
 		boolean hidden = !bean.proxied() && !(bean.instance() instanceof Advised) && definition != null

@@ -67,7 +67,10 @@ public final class StartupAudit implements SmartInitializingSingleton {
 	}
 
 	private List<StartupCheck> findChecks() {
-		Stream<StartupCheck> declared = this.beanFactory.getBeansOfType(StartupCheck.class, false, false).values().stream().sorted(AnnotationAwareOrderComparator.INSTANCE);
+		Stream<StartupCheck> declared = this.beanFactory.getBeansOfType(StartupCheck.class, false, false)
+			.values()
+			.stream()
+			.sorted(AnnotationAwareOrderComparator.INSTANCE);
 		return Stream.concat(Stream.of(this.keys, this.beans), declared).toList();
 	}
 

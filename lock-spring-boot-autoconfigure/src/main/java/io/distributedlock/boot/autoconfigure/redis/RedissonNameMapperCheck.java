@@ -39,12 +39,14 @@ final class RedissonNameMapperCheck extends RedisStoreCheck {
 	@Override
 	public Stream<Finding> check(Application application) {
 		ClassLoader loader = this.beans.getBeanClassLoader();
-		if (!this.enabled || this.environment.containsProperty(RedissonNameMappers.PREFIX) || !ClassUtils.isPresent(CLIENT, loader)) {
+		if (!this.enabled || this.environment.containsProperty(RedissonNameMappers.PREFIX)
+				|| !ClassUtils.isPresent(CLIENT, loader)) {
 			return Stream.empty();
 		}
 		return Stream.of(this.beans.getBeanNamesForType(ClassUtils.resolveClassName(CLIENT, loader), false, false))
-			.filter((name) -> isStoreUsed(application) && !nameMappers(call(this.beans.getBean(name), "getConfig"))
-				.allMatch((mapper) -> this.mappers.watch(name, mapper, application.locks().map((lock) -> lock.operation().name()))))
+			.filter((name) -> isStoreUsed(application)
+					&& !nameMappers(call(this.beans.getBean(name), "getConfig")).allMatch((mapper) -> this.mappers
+						.watch(name, mapper, application.locks().map((lock) -> lock.operation().name()))))
 			.map((name) -> Finding.setup(name, RedissonNameMappers.problem(name), RedissonNameMappers.ACTION));
 	}
 

@@ -19,7 +19,8 @@ final class RedissonNameMappers implements AcquisitionGuard {
 
 	static final String PREFIX = "distributed-lock.redis.prefix";
 
-	static final String ACTION = "Set " + PREFIX + " to a different value in each environment, such as \"prod:lock:\", and declare a"
+	static final String ACTION = "Set " + PREFIX
+			+ " to a different value in each environment, such as \"prod:lock:\", and declare a"
 			+ " LockTenantResolver bean to separate tenants. Both change the keys, so stop running"
 			+ " instances first. To keep the current keys, set " + PREFIX + " to \"lock:\".";
 
@@ -51,7 +52,8 @@ final class RedissonNameMappers implements AcquisitionGuard {
 	boolean watch(String client, Object instance, Stream<String> names) {
 		Method map = ClassUtils.getMethod(instance.getClass(), "map", String.class);
 		Mapper mapper = new Mapper(client, instance, ClassUtils.getInterfaceMethodIfPossible(map, instance.getClass()));
-		return this.installed && Stream.concat(Stream.of(Mapper.SAMPLE), names).allMatch(mapper::keeps) && this.watched.add(mapper);
+		return this.installed && Stream.concat(Stream.of(Mapper.SAMPLE), names).allMatch(mapper::keeps)
+				&& this.watched.add(mapper);
 	}
 
 	private record Mapper(String client, Object instance, Method map) {

@@ -41,17 +41,26 @@ class DelegatingCallTests {
 
 	@Test
 	void callsWithAnUntraceableKeyFailStartup() {
-		assertRejected(AuditedApplications.runner().withBean(UntraceableKey.class), "text", "shortcut", "wrapped", "reassigned", "loaded", "property", "computed", "ancestors", "counter", "others", "listAsOneKey", "parents", "third");
+		assertRejected(AuditedApplications.runner().withBean(UntraceableKey.class), "text", "shortcut", "wrapped",
+				"reassigned", "loaded", "property", "computed", "ancestors", "counter", "others", "listAsOneKey",
+				"parents", "third");
 	}
 
 	@Test
 	void suggestedAssertionStartsAndRejectsAnotherKey() {
-		AuditedApplications.runner().withBean(UntraceableKey.class).run((context) -> assertThat(context).getFailure().hasMessageContaining("LockContext.assertHeld(LockKey.of(\"order\", "));
-		AuditedApplications.runner().withPropertyValues(AuditedApplications.STRICT).withBean(AssertedKey.class).run((context) -> {
-			AssertedKey orders = context.getBean(AssertedKey.class);
-			orders.loaded(1L, new Order(1L, null, null));
-			assertThatExceptionOfType(IllegalStateException.class).isThrownBy(() -> orders.loaded(1L, new Order(2L, null, null)));
-		});
+		AuditedApplications.runner()
+			.withBean(UntraceableKey.class)
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContaining("LockContext.assertHeld(LockKey.of(\"order\", "));
+		AuditedApplications.runner()
+			.withPropertyValues(AuditedApplications.STRICT)
+			.withBean(AssertedKey.class)
+			.run((context) -> {
+				AssertedKey orders = context.getBean(AssertedKey.class);
+				orders.loaded(1L, new Order(1L, null, null));
+				assertThatExceptionOfType(IllegalStateException.class)
+					.isThrownBy(() -> orders.loaded(1L, new Order(2L, null, null)));
+			});
 	}
 
 	@Test
@@ -154,44 +163,44 @@ class DelegatingCallTests {
 
 		@DistributedLock(name = "order", lockAll = "#ids")
 		public void loop(List<Long> ids) {
-for (Long id : ids) {
-cancel(id);
-}
-for (int i = 0; i < ids.size(); i++) {
-cancel(ids.get(i));
-}
-ids.stream().sorted().forEach(this::cancel);
-cancel(ids);
+			for (Long id : ids) {
+				cancel(id);
+			}
+			for (int i = 0; i < ids.size(); i++) {
+				cancel(ids.get(i));
+			}
+			ids.stream().sorted().forEach(this::cancel);
+			cancel(ids);
 		}
 
 		@DistributedLock(name = "order", lockAll = "#orders.![id]")
 		public void projection(Order[] orders) {
-for (Order order : orders) {
-cancel(order.id());
-}
+			for (Order order : orders) {
+				cancel(order.id());
+			}
 		}
 
 		@DistributedLock(name = "order", lockAll = { "#from", "#to" })
 		public void pair(Long from, Long to) {
-cancel(from);
-cancel(to);
+			cancel(from);
+			cancel(to);
 		}
 
 		@DistributedLock(name = "order", lockAll = "{#from, #to}")
 		public void inlinePair(Long from, Long to) {
-cancel(to);
+			cancel(to);
 		}
 
 		@DistributedLock(name = "order", key = "#id")
 		public void retried(Long id) {
-for (int i = 0; i < 3; i++) {
-cancel(id);
-}
+			for (int i = 0; i < 3; i++) {
+				cancel(id);
+			}
 		}
 
 		@DistributedLock(name = "order", key = "1")
 		public void constant() {
-cancel(1L);
+			cancel(1L);
 		}
 
 		@DistributedLock(name = "order", key = "#order.id()")
@@ -277,56 +286,56 @@ cancel(1L);
 
 		@DistributedLock(name = "order", key = "#id")
 		public void loaded(Long id) {
-cancel(parentOf(id));
+			cancel(parentOf(id));
 		}
 
 		@DistributedLock(name = "order", key = "#id")
 		public void property(Long id, Order order) {
-cancel(order.getSellerId());
+			cancel(order.getSellerId());
 		}
 
 		@DistributedLock(name = "order", key = "#id")
 		public void computed(Long id) {
-cancel(id + 1);
+			cancel(id + 1);
 		}
 
 		@DistributedLock(name = "order", key = "#id")
 		public void ancestors(Long id) {
-for (Long next = id; next < 9; next = parentOf(next)) {
-cancel(next);
-}
+			for (Long next = id; next < 9; next = parentOf(next)) {
+				cancel(next);
+			}
 		}
 
 		@DistributedLock(name = "order", key = "0")
 		public void counter() {
-for (int i = 0; i < 3; i++) {
-cancel((long) i);
-}
+			for (int i = 0; i < 3; i++) {
+				cancel((long) i);
+			}
 		}
 
 		@DistributedLock(name = "order", key = "#id")
 		public void others(Long id, List<Long> ids) {
-ids.forEach(this::cancel);
+			ids.forEach(this::cancel);
 		}
 
 		@DistributedLock(name = "order", key = "#ids")
 		public void listAsOneKey(List<Long> ids) {
-cancel(ids);
+			cancel(ids);
 		}
 
 		@DistributedLock(name = "order", lockAll = "#ids")
 		public void parents(List<Long> ids) {
-ids.forEach((id) -> cancel(parentOf(id)));
+			ids.forEach((id) -> cancel(parentOf(id)));
 		}
 
 		@DistributedLock(name = "order", lockAll = { "#from", "#to" })
 		public void third(Long from, Long to, Long fee) {
-cancel(fee);
+			cancel(fee);
 		}
 
 		private Long parentOf(Long id) {
-return id + 1;
-}
+			return id + 1;
+		}
 
 	}
 
@@ -334,8 +343,8 @@ return id + 1;
 
 		@DistributedLock(name = "order", key = "#id")
 		public void loaded(Long id, Order order) {
-LockContext.assertHeld(LockKey.of("order", order.id()));
-cancel(order.id());
+			LockContext.assertHeld(LockKey.of("order", order.id()));
+			cancel(order.id());
 		}
 
 	}

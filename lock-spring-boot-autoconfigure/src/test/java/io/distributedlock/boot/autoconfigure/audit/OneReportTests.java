@@ -29,13 +29,16 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class OneReportTests {
 
-	private static final String[] MISTAKES = { "the method is private", "uses #orderNo, but the method has no such parameter", "has no unit", "adds two numbers",
-			"without a separator", "do not exclude each other", "the call through 'this'", "returns a future (print)", "runOn has no effect", "there is no store 'etcd'",
-			"distributed-lock.locks.stock.store is 'jdbc'", "@SchedulerLock has no effect" };
+	private static final String[] MISTAKES = { "the method is private",
+			"uses #orderNo, but the method has no such parameter", "has no unit", "adds two numbers",
+			"without a separator", "do not exclude each other", "the call through 'this'", "returns a future (print)",
+			"runOn has no effect", "there is no store 'etcd'", "distributed-lock.locks.stock.store is 'jdbc'",
+			"@SchedulerLock has no effect" };
 
 	private final ApplicationContextRunner runner = new ApplicationContextRunner()
-		.withConfiguration(AutoConfigurations.of(AopAutoConfiguration.class, MemoryLockStoreAutoConfiguration.class, DistributedLockAutoConfiguration.class,
-				DistributedLockAspectAutoConfiguration.class, ShedLockAutoConfiguration.class))
+		.withConfiguration(AutoConfigurations.of(AopAutoConfiguration.class, MemoryLockStoreAutoConfiguration.class,
+				DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class,
+				ShedLockAutoConfiguration.class))
 		.withPropertyValues("distributed-lock.store=memory", "distributed-lock.locks.stock.store=jdbc");
 
 	@Test
@@ -51,22 +54,31 @@ class OneReportTests {
 	@Test
 	void callOfAWrongKeyDuringStartupDoesNotRunAndDoesNotHideTheOthers() {
 		AtomicBoolean returned = new AtomicBoolean();
-		assertAllMistakes(this.runner.withBean("flag", AtomicBoolean.class, () -> returned).withBean(EarlyCaller.class));
+		assertAllMistakes(
+				this.runner.withBean("flag", AtomicBoolean.class, () -> returned).withBean(EarlyCaller.class));
 		assertThat(returned).isFalse();
 	}
 
 	@Test
 	void mistakesInTheSetupAloneAreReportedTogether() {
-		this.runner.withBean(Scheduling.class).run((context) -> assertThat(context).getFailure().isInstanceOf(LockStoreSetupException.class)
-			.hasMessageContainingAll("distributed-lock.locks.stock.store is 'jdbc'", "@SchedulerLock has no effect"));
+		this.runner.withBean(Scheduling.class)
+			.run((context) -> assertThat(context).getFailure()
+				.isInstanceOf(LockStoreSetupException.class)
+				.hasMessageContainingAll("distributed-lock.locks.stock.store is 'jdbc'",
+						"@SchedulerLock has no effect"));
 	}
 
 	private void assertAllMistakes(ApplicationContextRunner application, String... more) {
-		application.withBean(Annotations.class).withBean(Keys.class).withBean(Calls.class).withBean(Scheduling.class).run((context) -> {
-			assertThat(AuditedApplications.errors(context).lines()).hasSize(MISTAKES.length + more.length);
-			assertThat(AuditedApplications.errors(context)).contains(Stream.concat(Stream.of(MISTAKES), Stream.of(more)).toList());
-			assertThat(context).getFailure().hasStackTraceContaining("Write key = \"#orderId\"");
-		});
+		application.withBean(Annotations.class)
+			.withBean(Keys.class)
+			.withBean(Calls.class)
+			.withBean(Scheduling.class)
+			.run((context) -> {
+				assertThat(AuditedApplications.errors(context).lines()).hasSize(MISTAKES.length + more.length);
+				assertThat(AuditedApplications.errors(context))
+					.contains(Stream.concat(Stream.of(MISTAKES), Stream.of(more)).toList());
+				assertThat(context).getFailure().hasStackTraceContaining("Write key = \"#orderId\"");
+			});
 	}
 
 	static class Annotations {

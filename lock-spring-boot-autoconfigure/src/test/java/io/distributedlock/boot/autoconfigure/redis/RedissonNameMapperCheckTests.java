@@ -74,7 +74,8 @@ class RedissonNameMapperCheckTests {
 			LockTemplate locks = context.getBean(LockTemplate.class);
 			LockRequest request = LockRequest.of("stock", 1);
 			mapper.tenant.set("red:");
-			assertThatIllegalStateException().isThrownBy(() -> locks.acquire(request)).withMessageContainingAll("NameMapper", "distributed-lock.redis.prefix");
+			assertThatIllegalStateException().isThrownBy(() -> locks.acquire(request))
+				.withMessageContainingAll("NameMapper", "distributed-lock.redis.prefix");
 			assertThatIllegalStateException().isThrownBy(() -> locks.acquireAsync(request));
 			assertThatIllegalStateException().isThrownBy(() -> locks.acquireAll(List.of(request)));
 			mapper.tenant.remove();

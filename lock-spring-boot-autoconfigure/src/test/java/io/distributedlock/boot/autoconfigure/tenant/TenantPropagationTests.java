@@ -89,14 +89,15 @@ class TenantPropagationTests {
 		ContextRegistry.getInstance().registerThreadLocalAccessor("tenant", TENANT);
 		Hooks.enableAutomaticContextPropagation();
 		try {
-			this.shop.withBean("lockTaskDecorator", TaskDecorator.class, TenantPropagationTests::copyTenant).run((context) -> {
-				List.of(Style.values()).forEach((style) -> call(style, context));
-				context.getBean(Sales.class).mono(this::record).contextCapture().toFuture().join();
-				Lease other = context.getBean(LockTemplate.class).acquireAsync(STOCK).join();
-				List.of(Style.FUTURE, Style.MONO, Style.FLUX).forEach((style) -> call(style, context));
-				other.release();
-				assertThat(this.seen).hasSize(8).containsOnly("north");
-			});
+			this.shop.withBean("lockTaskDecorator", TaskDecorator.class, TenantPropagationTests::copyTenant)
+				.run((context) -> {
+					List.of(Style.values()).forEach((style) -> call(style, context));
+					context.getBean(Sales.class).mono(this::record).contextCapture().toFuture().join();
+					Lease other = context.getBean(LockTemplate.class).acquireAsync(STOCK).join();
+					List.of(Style.FUTURE, Style.MONO, Style.FLUX).forEach((style) -> call(style, context));
+					other.release();
+					assertThat(this.seen).hasSize(8).containsOnly("north");
+				});
 		}
 		finally {
 			Hooks.disableAutomaticContextPropagation();
@@ -121,7 +122,8 @@ class TenantPropagationTests {
 	void futureWithoutADecoratorFailsStartupEvenInALazyBean() {
 		this.application.withBean(Sales.class, Sales::new, (definition) -> definition.setLazyInit(true))
 			.run((context) -> assertThat(context).getFailure()
-				.hasMessageContainingAll("returns a future (future)", "TaskDecorator lockTaskDecorator() { return (task) -> { String tenant",
+				.hasMessageContainingAll("returns a future (future)",
+						"TaskDecorator lockTaskDecorator() { return (task) -> { String tenant",
 						"TaskDecorator lockTaskDecorator() { return (task) -> task; }"));
 	}
 
