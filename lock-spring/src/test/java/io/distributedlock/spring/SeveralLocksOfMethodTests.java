@@ -14,6 +14,7 @@ import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockSettings;
 import io.distributedlock.spring.aop.AspectSettings;
 import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.aop.TestParser;
 import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -116,7 +117,9 @@ class SeveralLocksOfMethodTests {
 	}
 
 	private void refused(Object bean, String problem) {
-		assertThatThrownBy(() -> proxy(bean)).rootCause()
+		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
+				OnActiveTransaction.DEFER, true, null);
+		assertThatThrownBy(() -> new TestParser(settings, (text) -> text, null).audit(bean.getClass()))
 			.isInstanceOf(InvalidDistributedLockException.class)
 			.hasMessageContaining(problem);
 	}

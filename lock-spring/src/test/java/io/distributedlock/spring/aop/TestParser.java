@@ -1,11 +1,14 @@
 package io.distributedlock.spring.aop;
 
 import java.lang.reflect.Method;
+import java.util.List;
 
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.spring.aop.LockAnnotations.Placement;
+import io.distributedlock.spring.audit.Application;
 import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.audit.KeyChecks;
 import io.distributedlock.spring.expression.AnnotationProblem;
 import io.distributedlock.spring.lint.KeyNotes;
 import io.distributedlock.spring.method.LockOperation;
@@ -37,6 +40,16 @@ public final class TestParser {
 		catch (AnnotationProblem ex) {
 			throw failure(Finding.error(LockOperation.describe(method, targetClass), ex.problem(), ex.action()));
 		}
+	}
+
+	/**
+	 * Checks the annotations of a class as the audit does, and throws the first error.
+	 */
+	public void audit(Class<?> type) {
+		Application application = new Application(List.of(), List.of(new LockOperationSource(this.parser).inspect(type)));
+		new KeyChecks().check(application).filter(Finding::fatal).forEach((finding) -> {
+			throw failure(finding);
+		});
 	}
 
 	static InvalidDistributedLockException failure(Finding finding) {

@@ -53,7 +53,6 @@ class RedissonNameMapperCheckTests {
 	void customMapperFailsStartup() {
 		run(new Config().setNameMapper(new EnvironmentPrefix()),
 				(context) -> assertThat(context).getFailure()
-					.rootCause()
 					.hasMessageContaining("The NameMapper of the Redisson client 'redisson' does not apply"));
 	}
 
