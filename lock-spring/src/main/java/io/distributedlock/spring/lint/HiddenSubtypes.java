@@ -40,7 +40,7 @@ final class HiddenSubtypes {
 
 	HiddenSubtypes(DeclaredKey key) {
 		this.key = key;
-		this.sources = Stream.concat(key.parts().stream(), key.lockAll().stream()).map((each) -> each.analysis().source()).collect(Collectors.joining(" "));
+		this.sources = Stream.concat(key.parts().stream(), key.lockAll().stream()).map((each) -> String.valueOf(each.analysis().source())).collect(Collectors.joining(" "));
 	}
 
 	void check() {

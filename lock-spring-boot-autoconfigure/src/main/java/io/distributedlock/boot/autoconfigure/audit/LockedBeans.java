@@ -204,7 +204,8 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		DefaultDistributedLockAdvisor advisor = this.beanFactory.getBean(DefaultDistributedLockAdvisor.class);
 		this.advisor = advisor;
 		Stream.of(this.beanFactory.getBeanNamesForType(Object.class, true, false)).forEach(this::enqueueByName);
-		List<Candidate> queued = Stream.generate(this.unchecked::poll).takeWhile(Objects::nonNull).toList();
+		List<Candidate> queued = List.copyOf(this.unchecked);
+		queued.forEach((_) -> this.unchecked.remove());
 		this.audit.get().check(new Application(describe(queued, false).beans(), advisor.source().all()));
 		this.started = true;
 		checkLeftOverBeans();
