@@ -39,8 +39,10 @@ import java.lang.constant.MethodTypeDesc;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
@@ -77,6 +79,8 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 
 	private final Map<Label, List<Label>> handlers = new HashMap<>();
 
+	private final Set<Label> activeHandlers = new HashSet<>();
+
 	private Frame frame = new Frame(new HashMap<>(), new ArrayList<>());
 
 	private boolean fallsThrough = true;
@@ -103,6 +107,7 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 			this.calls.clear();
 			this.results.clear();
 			this.handlers.clear();
+			this.activeHandlers.clear();
 			this.frame = entry;
 			this.fallsThrough = true;
 			body.accept(this);
@@ -142,9 +147,8 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 			case ConstantInstruction constant -> push(value(constant), constant.typeKind().slotSize());
 			case LoadInstruction load ->
 				push(this.frame.locals().getOrDefault(load.slot(), Known.NOTHING), load.typeKind().slotSize());
-			case StoreInstruction store ->
-				this.frame.locals().put(store.slot(), pop(store.typeKind().slotSize()).getFirst());
-			case IncrementInstruction increment -> this.frame.locals().put(increment.slot(), Known.NOTHING);
+			case StoreInstruction store -> store(store.slot(), pop(store.typeKind().slotSize()).getFirst());
+			case IncrementInstruction increment -> store(increment.slot(), Known.NOTHING);
 			case FieldInstruction field -> access(field);
 			case InvokeInstruction call -> invoke(call);
 			case InvokeDynamicInstruction call -> invokeDynamic(call);
@@ -171,6 +175,15 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 			case TypeCheckInstruction _, NopInstruction _, DiscontinuedInstruction _ -> {
 			}
 		}
+	}
+
+	private void store(int slot, Value value) {
+		this.frame.locals().put(slot, value);
+		reachHandlers();
+	}
+
+	private void reachHandlers() {
+		this.activeHandlers.forEach((handler) -> jump(handler, new Frame(this.frame.locals(), List.of(Known.NOTHING))));
 	}
 
 	private Value value(ConstantInstruction constant) {
@@ -320,9 +333,9 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 			this.frame = this.fallsThrough ? this.frame.merge(jumped) : jumped;
 		}
 		this.fallsThrough = true;
-		for (Label handler : this.handlers.getOrDefault(label, List.of())) {
-			jump(handler, new Frame(this.frame.locals(), List.of(Known.NOTHING)));
-		}
+		this.activeHandlers.addAll(this.handlers.getOrDefault(label, List.of()));
+		this.activeHandlers.remove(label);
+		reachHandlers();
 	}
 
 	private void replace(int popped, int pushed) {
@@ -370,7 +383,7 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 
 		Frame merge(Frame other) {
 			Frame merged = new Frame(new HashMap<>(this.locals), new ArrayList<>(this.stack));
-			other.locals.forEach((index, value) -> merged.locals.merge(index, value, Value::merge));
+			other.locals.forEach((index, value) -> merged.locals.merge(index, value, Value::mergeVariable));
 			for (int i = 0; i < Math.min(this.stack.size(), other.stack.size()); i++) {
 				merged.stack.set(i, this.stack.get(i).merge(other.stack.get(i)));
 			}

@@ -41,6 +41,9 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	private static final Pattern SPELLING = Pattern
 		.compile("\\??\\.toString\\(\\)|\\(\\)|(?<=\\.)(get|is)(?=\\p{Lu})|\\?(?=\\.)|['\"\\s]");
 
+	// The leading empty string and the parentheses of a translated template.
+	private static final Pattern TEMPLATE = Pattern.compile("^\\+|(?<!\\w)\\((#[\\w.]+)\\)");
+
 	// The path before a projection or a view, such as #p0.items in #p0.items.![sku].
 	private static final Pattern COLLECTION = Pattern.compile("#p\\d+(\\.(?!(keyset|values|stream|toarray)\\b)\\w+)*");
 
@@ -128,7 +131,7 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 		String rewritten = VARIABLE.matcher(source)
 			.replaceAll((variable) -> Matcher.quoteReplacement((variable.group(1) != null)
 					? argument(indexOf(variable.group(1))) : "'" + this.operation.method().getName() + "'"));
-		return SPELLING.matcher(rewritten).replaceAll("").toLowerCase(Locale.ROOT);
+		return TEMPLATE.matcher(SPELLING.matcher(rewritten).replaceAll("")).replaceAll("$1").toLowerCase(Locale.ROOT);
 	}
 
 	private int indexOf(String variable) {

@@ -18,6 +18,20 @@ sealed interface Value {
 		return (mayBeBean() || other.mayBeBean()) ? Known.POSSIBLY_BEAN : Known.NOTHING;
 	}
 
+	/**
+	 * Combines two values of a variable, whose initial zero or null is not a key.
+	 */
+	default Value mergeVariable(Value other) {
+		if (isUnset() && other instanceof Expression) {
+			return other;
+		}
+		return (other.isUnset() && this instanceof Expression) ? this : merge(other);
+	}
+
+	private boolean isUnset() {
+		return this == Known.COMPUTED_STREAM || equals(new Expression("0"));
+	}
+
 	default boolean mayBeBean() {
 		return this == Known.BEAN || this == Known.POSSIBLY_BEAN;
 	}

@@ -125,7 +125,9 @@ record JoinedValues(ExpressionCheck check) {
 	private boolean isNumber(SpelNode node) {
 		if (node instanceof OpPlus) {
 			List<SpelNode> operands = KeyConcatenation.children(node);
-			return operands.stream().anyMatch(this::isNumber) && operands.stream().noneMatch(this::isText);
+			// An operand of unknown type may be text, unless a number is added to it.
+			return operands.stream().allMatch(this::isNumber) || (operands.stream().noneMatch(this::isText)
+					&& operands.stream().anyMatch(Literal.class::isInstance));
 		}
 		return node instanceof Operator || (node instanceof Literal && !isText(node)) || Number.class.isAssignableFrom(typeOf(node));
 	}

@@ -47,11 +47,25 @@ class DefiniteCallTests {
 	}
 
 	@Test
-	void initialValueOfALongVariableIsNotRegardedAsTheKey() {
+	void initialValueOfAVariableIsNotRegardedAsTheKey() {
 		AuditedApplications.runner().withBean(Compensating.class).run((context) -> assertThat(context).hasNotFailed());
 	}
 
 	static class Compensating {
+
+		@DistributedLock(name = "order", key = "#id")
+		public void placeWithInt(int id, Runnable payment) {
+			int reserved = 0;
+			try {
+				reserved = id;
+				payment.run();
+			}
+			catch (RuntimeException ex) {
+				if (reserved != 0) {
+					cancel(reserved);
+				}
+			}
+		}
 
 		@DistributedLock(name = "order", key = "#id")
 		public void place(long id, Runnable payment) {

@@ -51,9 +51,8 @@ class RedissonNameMapperCheckTests {
 
 	@Test
 	void customMapperFailsStartup() {
-		run(new Config().setNameMapper(new EnvironmentPrefix()),
-				(context) -> assertThat(context).getFailure()
-					.hasMessageContaining("The NameMapper of the Redisson client 'redisson' does not apply"));
+		run(new Config().setNameMapper(new EnvironmentPrefix()), (context) -> assertThat(context).getFailure()
+			.hasMessageContaining("The NameMapper of the Redisson client 'redisson' does not apply"));
 	}
 
 	@Test
