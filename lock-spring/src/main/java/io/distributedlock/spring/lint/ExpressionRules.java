@@ -62,10 +62,13 @@ final class ExpressionRules {
 		if (expression.analysis().plain()) {
 			checkConstant(attribute, written, expression.analysis().prefix());
 		}
-		if (expression.analysis() instanceof Analysis(String source, int argument, _, _, SpelNode ast, ExpressionCheck check) && source != null && ast != null && check != null) {
+		String source = expression.analysis().source();
+		SpelNode ast = expression.analysis().ast();
+		ExpressionCheck check = expression.analysis().check();
+		if (source != null && ast != null && check != null) {
 			check.doubts().forEach((doubt) -> warnings.add(problem(attribute, written, doubt, Stream.empty())));
 			if (attribute != Attribute.CONDITION) {
-				checkType(attribute, written, source, check.type(), argument).ifPresent(warnings::add);
+				checkType(attribute, written, source, check.type(), expression.argument()).ifPresent(warnings::add);
 				Sums sums = new Sums(ast, check);
 				if (sums.isDeclared()) {
 					reject(attribute, written, new Mistake(Sums.PROBLEM, ""), sums.separated(source));
