@@ -29,12 +29,14 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
  */
 class KeptKeyTests {
 
-	private final TestParser parser = new TestParser(new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE, OnActiveTransaction.DEFER, true, null),
-			(text) -> text, new DefaultListableBeanFactory());
+	private final TestParser parser = new TestParser(new AspectSettings(true, LockSettings.DEFAULTS,
+			(name) -> LockSettings.NONE, OnActiveTransaction.DEFER, true, null), (text) -> text,
+			new DefaultListableBeanFactory());
 
 	@ParameterizedTest
-	@ValueSource(strings = { "'claim:' + #a + #b", "#a + '' + #b", "claim:#{#a}#{#b}", "#a.toString() + #b", "#a.toString().concat(#b.toString())",
-			"T(String).format('c:%d%d', #a, #b)", "'%s%s'.formatted(#a, #b)", "T(String).valueOf(#a) + #b", "'c' + #args[0] + #args[1]" })
+	@ValueSource(strings = { "'claim:' + #a + #b", "#a + '' + #b", "claim:#{#a}#{#b}", "#a.toString() + #b",
+			"#a.toString().concat(#b.toString())", "T(String).format('c:%d%d', #a, #b)", "'%s%s'.formatted(#a, #b)",
+			"T(String).valueOf(#a) + #b", "'c' + #args[0] + #args[1]" })
 	void joinedValuesAreRejectedAndTheSuggestedPartsDiffer(String key) {
 		LockOperation corrected = kept("numbers", suggestedParts(rejection("numbers", "key", key)));
 		assertThat(key(corrected, 1L, 23L)).isNotEqualTo(key(corrected, 12L, 3L)).isEqualTo(key(corrected, 1L, 23L));
@@ -43,26 +45,32 @@ class KeptKeyTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "#text + #number", "{#uuid, #text + #text.length()}", "'' + #level + #number", "'' + #kind + #text" })
+	@ValueSource(strings = { "#text + #number", "{#uuid, #text + #text.length()}", "'' + #level + #number",
+			"'' + #kind + #text" })
 	void otherJoinedValuesAreRejected(String key) {
 		assertThat(rejection("mixed", "key", key)).contains("without a separator");
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "#text + ':' + #number", "#text + #uuid", "#uuid.toString() + #number", "'' + #kind + #number", "#text + #day",
-			"T(java.io.File).separator + #text", "#root.methodName + #text", "'n:' + (#number + 1)", "#number * 1000 + #text.length()",
-			"T(String).format('%08d%s', #number, #text)" })
+	@ValueSource(strings = { "#text + ':' + #number", "#text + #uuid", "#uuid.toString() + #number",
+			"'' + #kind + #number", "#text + #day", "T(java.io.File).separator + #text", "#root.methodName + #text",
+			"'n:' + (#number + 1)", "#number * 1000 + #text.length()", "T(String).format('%08d%s', #number, #text)" })
 	void unambiguousConcatenationIsAccepted(String key) {
-		assertThat(key(kept("mixed", key), "t", 1L, UUID.randomUUID(), Kind.PAY, Level.L1, LocalDate.EPOCH).parts()).hasSize(1);
+		assertThat(key(kept("mixed", key), "t", 1L, UUID.randomUUID(), Kind.PAY, Level.L1, LocalDate.EPOCH).parts())
+			.hasSize(1);
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "'request:' + #id", "request:#{#id}", "#id + ':' + #variant", "T(String).format('r:%s', #id)", "#root.methodName + ':' + #id",
-			"T(java.io.File).separator + #id", "{'r', #id}" })
+	@ValueSource(
+			strings = { "'request:' + #id", "request:#{#id}", "#id + ':' + #variant", "T(String).format('r:%s', #id)",
+					"#root.methodName + ':' + #id", "T(java.io.File).separator + #id", "{'r', #id}" })
 	void callWithoutAnyValueIsRejectedAndTheSuggestedConditionWorks(String key) {
 		for (String missing : new String[] { null, "" }) {
-			String message = assertThatIllegalArgumentException().isThrownBy(() -> key(kept("texts", key), missing, null))
-				.withMessageContaining("duplicate of unrelated calls").actual().getMessage();
+			String message = assertThatIllegalArgumentException()
+				.isThrownBy(() -> key(kept("texts", key), missing, null))
+				.withMessageContaining("duplicate of unrelated calls")
+				.actual()
+				.getMessage();
 			LockOperation corrected = parse("texts", Map.of("key", key, "condition", message.split("\"")[1]));
 			assertThat(corrected.applies(null, new Object[] { missing, null })).isFalse();
 			assertThat(corrected.applies(null, new Object[] { "1", null })).isTrue();
@@ -82,13 +90,15 @@ class KeptKeyTests {
 	@ValueSource(strings = { "#event", "#envelope", "#events", "{#event, 1}", "#open" })
 	void subtypesWithEqualFieldsAreRejectedAndTheSuggestedPartsDiffer(String key) {
 		LockOperation corrected = kept("events", suggestedParts(rejection("events", "key", key)));
-		assertThat(key(corrected, arguments(new Paid(1)))).isNotEqualTo(key(corrected, arguments(new Refunded(1)))).isEqualTo(key(corrected, arguments(new Paid(1))));
+		assertThat(key(corrected, arguments(new Paid(1)))).isNotEqualTo(key(corrected, arguments(new Refunded(1))))
+			.isEqualTo(key(corrected, arguments(new Paid(1))));
 	}
 
 	@ParameterizedTest
 	@ValueSource(strings = { "#event", "#events" })
 	void remedyForLockAllDistinguishesSubtypes(String keys) {
-		String suggested = rejection("events", "lockAll", keys).replaceAll(".*replace \\S+ with (.*?)\\. Alternatively.*", "$1");
+		String suggested = rejection("events", "lockAll", keys)
+			.replaceAll(".*replace \\S+ with (.*?)\\. Alternatively.*", "$1");
 		LockOperation corrected = parse("events", Map.of("name", "n", "lockAll", suggested, "keepFor", "1m"));
 		assertThat(key(corrected, arguments(new Paid(1)))).isNotEqualTo(key(corrected, arguments(new Refunded(1))));
 	}
@@ -113,7 +123,9 @@ class KeptKeyTests {
 
 	private String rejection(String method, String attribute, String value) {
 		return assertThatExceptionOfType(InvalidDistributedLockException.class)
-			.isThrownBy(() -> parse(method, Map.of("name", "n", attribute, value, "keepFor", "1m"))).actual().getMessage();
+			.isThrownBy(() -> parse(method, Map.of("name", "n", attribute, value, "keepFor", "1m")))
+			.actual()
+			.getMessage();
 	}
 
 	private LockOperation kept(String method, String... key) {
@@ -121,8 +133,12 @@ class KeptKeyTests {
 	}
 
 	private LockOperation parse(String name, Map<String, ?> attributes) {
-		Method method = Stream.of(Requests.class.getMethods()).filter((each) -> each.getName().equals(name)).findFirst().orElseThrow();
-		return this.parser.parse(MergedAnnotation.of(method, DistributedLock.class, attributes), method, Requests.class);
+		Method method = Stream.of(Requests.class.getMethods())
+			.filter((each) -> each.getName().equals(name))
+			.findFirst()
+			.orElseThrow();
+		return this.parser.parse(MergedAnnotation.of(method, DistributedLock.class, attributes), method,
+				Requests.class);
 	}
 
 	enum Kind {

@@ -23,7 +23,6 @@ import io.distributedlock.spring.expression.InvalidExpression;
 import io.distributedlock.spring.expression.KeyConcatenation;
 import io.distributedlock.spring.expression.Literals;
 import io.distributedlock.spring.expression.LockExpression;
-import io.distributedlock.spring.expression.LockExpression.Analysis;
 import io.distributedlock.spring.expression.LockExpressionParser;
 import io.distributedlock.spring.expression.PrintedDates;
 import io.distributedlock.spring.expression.StaticTypes;
@@ -84,7 +83,8 @@ final class ExpressionRules {
 		Stream<String> proposals = this.corrections.proposals(invalid.text);
 		if (invalid.corrected != null) {
 			// In order-#id, the first word is text even if a parameter has its name.
-			proposals = Stream.concat(proposals.filter((proposal) -> proposal.contains("#{")), Stream.of(invalid.corrected));
+			proposals = Stream.concat(proposals.filter((proposal) -> proposal.contains("#{")),
+					Stream.of(invalid.corrected));
 		}
 		return action(invalid.attribute, proposals, invalid.action());
 	}
@@ -220,7 +220,9 @@ final class ExpressionRules {
 	private boolean isFaultless(Attribute attribute, String text) {
 		ExpressionSite strict = this.site.with(Confirmation.missing("", false));
 		try {
-			return new ExpressionRules(strict, false).check(attribute, new LockExpressionParser(strict).parse(attribute, text)).isEmpty();
+			return new ExpressionRules(strict, false)
+				.check(attribute, new LockExpressionParser(strict).parse(attribute, text))
+				.isEmpty();
 		}
 		catch (AnnotationProblem ex) {
 			return false;

@@ -40,7 +40,9 @@ final class HiddenSubtypes {
 
 	HiddenSubtypes(DeclaredKey key) {
 		this.key = key;
-		this.sources = Stream.concat(key.parts().stream(), key.lockAll().stream()).map((each) -> String.valueOf(each.analysis().source())).collect(Collectors.joining(" "));
+		this.sources = Stream.concat(key.parts().stream(), key.lockAll().stream())
+			.map((each) -> String.valueOf(each.analysis().source()))
+			.collect(Collectors.joining(" "));
 	}
 
 	void check() {
@@ -59,20 +61,26 @@ final class HiddenSubtypes {
 	}
 
 	private void check(String path, ResolvableType type) {
-		find(path, type).ifPresent((found) -> this.key.site().confirmation().requireAtStartup(() -> new AnnotationProblem(
-				"keepFor is set, but the key contains the fields of a " + found.type().getSimpleName()
-						+ " without its class, so an object of one subtype would be a duplicate of another with equal fields.",
-				remedy(path, found.className()) + " Alternatively, declare a LockKeyConverter<" + found.type().getSimpleName() + "> bean.")));
+		find(path, type).ifPresent((found) -> this.key.site()
+			.confirmation()
+			.requireAtStartup(() -> new AnnotationProblem("keepFor is set, but the key contains the fields of a "
+					+ found.type().getSimpleName()
+					+ " without its class, so an object of one subtype would be a duplicate of another with equal fields.",
+					remedy(path, found.className()) + " Alternatively, declare a LockKeyConverter<"
+							+ found.type().getSimpleName() + "> bean.")));
 	}
 
 	private String remedy(String path, String className) {
 		if (this.key.lockAll().isEmpty()) {
-			return SharedLocks.writeKey(Stream.concat(Stream.of(this.key.annotation().getStringArray("key")), Stream.of(className)));
+			return SharedLocks
+				.writeKey(Stream.concat(Stream.of(this.key.annotation().getStringArray("key")), Stream.of(className)));
 		}
 		String projection = path + ".![";
-		return "In lockAll, replace " + path + " with " + (className.startsWith(projection)
-				? projection + "{#this, " + className.substring(projection.length(), className.length() - 1) + "}]"
-				: "{{" + path + ", " + className + "}}") + ".";
+		return "In lockAll, replace " + path + " with "
+				+ (className.startsWith(projection) ? projection + "{#this, "
+						+ className.substring(projection.length(), className.length() - 1) + "}]"
+						: "{{" + path + ", " + className + "}}")
+				+ ".";
 	}
 
 	private Optional<Found> find(String path, ResolvableType type) {
@@ -82,24 +90,34 @@ final class HiddenSubtypes {
 		}
 		ResolvableType element = StaticTypes.element(type);
 		if (element != null) {
-			return find("#this", element).map((found) -> new Found(found.type(), path + ".![" + found.className() + "]"));
+			return find("#this", element)
+				.map((found) -> new Found(found.type(), path + ".![" + found.className() + "]"));
 		}
 		if (raw == Optional.class) {
 			return find(path + ".get()", type.getGeneric(0));
 		}
-		if (raw.getName().matches("(java|kotlin)\\..*") || Map.class.isAssignableFrom(raw) || this.key.site().beans().mayConvert(raw)) {
+		if (raw.getName().matches("(java|kotlin)\\..*") || Map.class.isAssignableFrom(raw)
+				|| this.key.site().beans().mayConvert(raw)) {
 			return Optional.empty();
 		}
 		if (raw.isSealed() ? hasSimilarSubtypes(raw) : StaticTypes.isOpen(raw)) {
 			// Another part, such as #event.kind, can name the subtype.
-			return this.sources.contains(path + ".") ? Optional.empty() : Optional.of(new Found(raw, path + ".class.simpleName"));
+			return this.sources.contains(path + ".") ? Optional.empty()
+					: Optional.of(new Found(raw, path + ".class.simpleName"));
 		}
-		return KeyText.fields(raw).stream().flatMap((field) -> find(path + "." + field.getName(), ResolvableType.forField(field, type)).stream()).findFirst();
+		return KeyText.fields(raw)
+			.stream()
+			.flatMap((field) -> find(path + "." + field.getName(), ResolvableType.forField(field, type)).stream())
+			.findFirst();
 	}
 
 	private boolean hasSimilarSubtypes(Class<?> sealed) {
-		List<Class<?>> leaves = leaves(sealed).distinct().filter((leaf) -> !this.key.site().beans().mayConvert(leaf)).toList();
-		return leaves.stream().anyMatch((one) -> StaticTypes.isOpen(one) || leaves.stream().anyMatch((other) -> one != other && mayHaveEqualText(one, other)));
+		List<Class<?>> leaves = leaves(sealed).distinct()
+			.filter((leaf) -> !this.key.site().beans().mayConvert(leaf))
+			.toList();
+		return leaves.stream()
+			.anyMatch((one) -> StaticTypes.isOpen(one)
+					|| leaves.stream().anyMatch((other) -> one != other && mayHaveEqualText(one, other)));
 	}
 
 	private static Stream<Class<?>> leaves(Class<?> type) {
@@ -124,7 +142,9 @@ final class HiddenSubtypes {
 	}
 
 	private static List<String> constants(Class<?> type) {
-		return type.isEnum() ? Stream.of(type.getEnumConstants()).map((constant) -> ((Enum<?>) constant).name()).toList() : List.of();
+		return type.isEnum()
+				? Stream.of(type.getEnumConstants()).map((constant) -> ((Enum<?>) constant).name()).toList()
+				: List.of();
 	}
 
 	// Values of different formats never have the same text. Empty means any text.

@@ -36,17 +36,20 @@ import org.springframework.util.ClassUtils;
  */
 record JoinedValues(ExpressionCheck check) {
 
-	private static final Set<Class<?>> FIXED_LENGTH = Set.of(UUID.class, Boolean.class, Character.class, Currency.class);
+	private static final Set<Class<?>> FIXED_LENGTH = Set.of(UUID.class, Boolean.class, Character.class,
+			Currency.class);
 
 	// Text that does not come from the arguments, such as T(Keys).PREFIX.
-	private static final Pattern CONTEXT = Pattern.compile("(?s)(?!.*(#(?!root\\b)|\\bargs\\b))(T\\(|@|(#root\\.)?(method(Name)?|target(Class|Type)?)\\b).*");
+	private static final Pattern CONTEXT = Pattern
+		.compile("(?s)(?!.*(#(?!root\\b)|\\bargs\\b))(T\\(|@|(#root\\.)?(method(Name)?|target(Class|Type)?)\\b).*");
 
 	static void check(DeclaredKey key) {
 		for (LockExpression expression : key.parts().isEmpty() ? key.lockAll() : key.parts()) {
 			SpelNode ast = expression.analysis().ast();
 			ExpressionCheck check = expression.analysis().check();
 			if (ast != null && check != null) {
-				KeyConcatenation.nodes(ast).forEach((node) -> check(new JoinedValues(check).split(node), expression, node == ast, key));
+				KeyConcatenation.nodes(ast)
+					.forEach((node) -> check(new JoinedValues(check).split(node), expression, node == ast, key));
 			}
 		}
 	}
@@ -60,14 +63,23 @@ record JoinedValues(ExpressionCheck check) {
 			if (left.isOpen(right, String::startsWith) && right.isOpen(left, String::endsWith)) {
 				String remedy = (whole && key.lockAll().isEmpty()) ? asParts(pieces, expression, key)
 						: "Write " + left.source() + " + ':' + " + right.source() + " in the expression.";
-				key.site().confirmation().requireAtStartup(() -> new AnnotationProblem("keepFor is set, but \"" + expression + "\" joins " + left.source()
-						+ " and " + right.source() + " without a separator, so 1 and 23 would be a duplicate of 12 and 3.", remedy));
+				key.site()
+					.confirmation()
+					.requireAtStartup(
+							() -> new AnnotationProblem(
+									"keepFor is set, but \"" + expression + "\" joins " + left.source() + " and "
+											+ right.source()
+											+ " without a separator, so 1 and 23 would be a duplicate of 12 and 3.",
+									remedy));
 			}
 		}
 	}
 
 	private static String asParts(List<Piece> pieces, LockExpression expression, DeclaredKey key) {
-		List<String> parts = pieces.stream().map(Piece::source).filter((source) -> !source.matches("'[\\p{Punct}\\s]*'")).toList();
+		List<String> parts = pieces.stream()
+			.map(Piece::source)
+			.filter((source) -> !source.matches("'[\\p{Punct}\\s]*'"))
+			.toList();
 		return SharedLocks.writeKey(Stream.of(key.annotation().getStringArray("key"))
 			.flatMap((written) -> written.equals(expression.toString()) ? parts.stream() : Stream.of(written)));
 	}
@@ -88,11 +100,17 @@ record JoinedValues(ExpressionCheck check) {
 		}
 		if (steps.getLast() instanceof MethodReference call) {
 			List<SpelNode> arguments = KeyConcatenation.children(call);
-			String receiver = source.substring(0, source.length() - call.toStringAST().length()).replaceAll("\\??\\.$", "");
-			if (call.getName().matches("concat|toString") && !(steps.getFirst() instanceof TypeReference && steps.size() == 2)) {
-				return Stream.concat(split(steps.subList(0, steps.size() - 1), receiver).stream(), arguments.stream().flatMap((each) -> split(each).stream())).toList();
+			String receiver = source.substring(0, source.length() - call.toStringAST().length())
+				.replaceAll("\\??\\.$", "");
+			if (call.getName().matches("concat|toString")
+					&& !(steps.getFirst() instanceof TypeReference && steps.size() == 2)) {
+				return Stream
+					.concat(split(steps.subList(0, steps.size() - 1), receiver).stream(),
+							arguments.stream().flatMap((each) -> split(each).stream()))
+					.toList();
 			}
-			if (call.getName().equals("formatted") && steps.size() == 2 && steps.getFirst() instanceof StringLiteral format) {
+			if (call.getName().equals("formatted") && steps.size() == 2
+					&& steps.getFirst() instanceof StringLiteral format) {
 				return format(format, arguments);
 			}
 			if (receiver.matches("T\\((java\\.lang\\.)?String\\)") && !arguments.isEmpty()) {
@@ -129,11 +147,13 @@ record JoinedValues(ExpressionCheck check) {
 			return operands.stream().allMatch(this::isNumber) || (operands.stream().noneMatch(this::isText)
 					&& operands.stream().anyMatch(Literal.class::isInstance));
 		}
-		return node instanceof Operator || (node instanceof Literal && !isText(node)) || Number.class.isAssignableFrom(typeOf(node));
+		return node instanceof Operator || (node instanceof Literal && !isText(node))
+				|| Number.class.isAssignableFrom(typeOf(node));
 	}
 
 	private boolean isText(SpelNode node) {
-		return node instanceof StringLiteral || (node instanceof OpPlus && !isNumber(node)) || CharSequence.class.isAssignableFrom(typeOf(node));
+		return node instanceof StringLiteral || (node instanceof OpPlus && !isNumber(node))
+				|| CharSequence.class.isAssignableFrom(typeOf(node));
 	}
 
 	/**
@@ -149,17 +169,21 @@ record JoinedValues(ExpressionCheck check) {
 		 * @param overlaps tests whether a longer text has a shorter one at its far end
 		 */
 		boolean isOpen(Piece neighbor, BiPredicate<String, String> overlaps) {
-			if (this.type == null || CONTEXT.matcher(this.source).matches() || FIXED_LENGTH.contains(this.type) || this.type.isRecord()
-					|| this.type.getPackageName().equals("java.time")) {
+			if (this.type == null || CONTEXT.matcher(this.source).matches() || FIXED_LENGTH.contains(this.type)
+					|| this.type.isRecord() || this.type.getPackageName().equals("java.time")) {
 				return false;
 			}
 			if (!this.type.isEnum()) {
 				return true;
 			}
 			boolean number = neighbor.type != null && Number.class.isAssignableFrom(neighbor.type);
-			List<String> names = Stream.of(this.type.getEnumConstants()).map((constant) -> ((Enum<?>) constant).name()).toList();
-			return names.stream().anyMatch((longer) -> names.stream().anyMatch((shorter) -> !longer.equals(shorter) && overlaps.test(longer, shorter)
-					&& (!number || longer.replace(shorter, "").matches("\\d+"))));
+			List<String> names = Stream.of(this.type.getEnumConstants())
+				.map((constant) -> ((Enum<?>) constant).name())
+				.toList();
+			return names.stream()
+				.anyMatch((longer) -> names.stream()
+					.anyMatch((shorter) -> !longer.equals(shorter) && overlaps.test(longer, shorter)
+							&& (!number || longer.replace(shorter, "").matches("\\d+"))));
 		}
 
 	}

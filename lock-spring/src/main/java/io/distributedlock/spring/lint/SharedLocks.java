@@ -154,7 +154,8 @@ final class SharedLocks {
 	}
 
 	static String writeKey(Stream<String> parts) {
-		return parts.map((part) -> "\"" + part.replace("\"", "\\\"") + "\"").collect(Collectors.joining(", ", "Write key = { ", " }."));
+		return parts.map((part) -> "\"" + part.replace("\"", "\\\"") + "\"")
+			.collect(Collectors.joining(", ", "Write key = { ", " }."));
 	}
 
 	private static String write(String name, List<String> key) {

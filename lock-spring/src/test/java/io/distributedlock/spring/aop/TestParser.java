@@ -46,7 +46,8 @@ public final class TestParser {
 	 * Checks the annotations of a class as the audit does, and throws the first error.
 	 */
 	public void audit(Class<?> type) {
-		Application application = new Application(List.of(), List.of(new LockOperationSource(this.parser).inspect(type)));
+		Application application = new Application(List.of(),
+				List.of(new LockOperationSource(this.parser).inspect(type)));
 		new KeyChecks().check(application).filter(Finding::fatal).forEach((finding) -> {
 			throw failure(finding);
 		});

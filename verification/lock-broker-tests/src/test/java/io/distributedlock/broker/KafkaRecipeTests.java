@@ -166,14 +166,18 @@ class KafkaRecipeTests {
 	@Test
 	void defaultErrorHandlerFailsStartupWithTheBeanOfTheRecipe() throws IOException {
 		String page = Recipe.page();
-		String bean = page.substring(page.indexOf("@Bean"), page.indexOf("return handler;")).replaceAll("//.*", "").replaceAll("\\s+", " ");
+		String bean = page.substring(page.indexOf("@Bean"), page.indexOf("return handler;"))
+			.replaceAll("//.*", "")
+			.replaceAll("\\s+", " ");
 		assertThat(rejection(KafkaRecipeTests::withoutHandler)).contains("discard the record", bean);
 	}
 
 	@Test
 	void lockedHandlerMethodOfAListenerClassFailsStartup() throws IOException {
-		assertThat(rejection((code) -> withoutHandler(code).replace("@KafkaListener(topics = \"shipments\")", "@org.springframework.kafka.annotation.KafkaHandler")
-			.replace("@Configuration", "@Configuration @KafkaListener(topics = \"shipments\")"))).contains("discard the record");
+		assertThat(rejection((code) -> withoutHandler(code)
+			.replace("@KafkaListener(topics = \"shipments\")", "@org.springframework.kafka.annotation.KafkaHandler")
+			.replace("@Configuration", "@Configuration @KafkaListener(topics = \"shipments\")")))
+			.contains("discard the record");
 	}
 
 	@Test
@@ -186,20 +190,27 @@ class KafkaRecipeTests {
 				}
 				@KafkaListener(containerFactory = "custom",\s""";
 		assertThat(rejection((code) -> code.replace("@KafkaListener(", factory.formatted("")))).contains("'custom'");
-		start((code) -> code.replace("@KafkaListener(", factory.formatted("factory.setCommonErrorHandler(errors);")), NO_WAIT);
+		start((code) -> code.replace("@KafkaListener(", factory.formatted("factory.setCommonErrorHandler(errors);")),
+				NO_WAIT);
 	}
 
 	@Test
 	void transactionalContainerStartsWithTheSuggestedProcessor() throws IOException {
 		String transactions = "spring.kafka.producer.transaction-id-prefix=tx-";
-		String bean = rejection(KafkaRecipeTests::withoutHandler, transactions).replaceAll("(?s).*(@Bean .*; }).*", "$1");
-		this.recipe = new Recipe(LISTENER, this.directory, (code) -> withoutHandler(code).replace("@KafkaListener(", bean + " @KafkaListener("));
-		assertThat(this.recipe.start(Map.of(), broker.property(), transactions, "spring.kafka.listener.auto-startup=false").containsBean("kafkaRollbackProcessor")).isTrue();
+		String bean = rejection(KafkaRecipeTests::withoutHandler, transactions).replaceAll("(?s).*(@Bean .*; }).*",
+				"$1");
+		this.recipe = new Recipe(LISTENER, this.directory,
+				(code) -> withoutHandler(code).replace("@KafkaListener(", bean + " @KafkaListener("));
+		assertThat(
+				this.recipe.start(Map.of(), broker.property(), transactions, "spring.kafka.listener.auto-startup=false")
+					.containsBean("kafkaRollbackProcessor"))
+			.isTrue();
 	}
 
 	@Test
 	void listenerWhoseFallbackHandlesAllLockExceptionsNeedsNoHandler() throws IOException {
-		start((code) -> withoutHandler(code).replace("@KafkaListener(", "void park(String orderId, LockException ex) {} @KafkaListener(")
+		start((code) -> withoutHandler(code)
+			.replace("@KafkaListener(", "void park(String orderId, LockException ex) {} @KafkaListener(")
 			.replace("\"#orderId\"", "\"#orderId\", fallback = \"park\""), NO_WAIT);
 		assertThat(this.application.containsBean("kafkaErrorHandler")).isFalse();
 	}
@@ -211,7 +222,10 @@ class KafkaRecipeTests {
 	private String rejection(UnaryOperator<String> edit, String... properties) throws IOException {
 		try (Recipe rejected = new Recipe(LISTENER, this.directory, edit)) {
 			String[] all = Stream.concat(Stream.of(broker.property()), Stream.of(properties)).toArray(String[]::new);
-			return assertThatExceptionOfType(InvalidDistributedLockException.class).isThrownBy(() -> rejected.start(Map.of(), all)).actual().getMessage();
+			return assertThatExceptionOfType(InvalidDistributedLockException.class)
+				.isThrownBy(() -> rejected.start(Map.of(), all))
+				.actual()
+				.getMessage();
 		}
 	}
 

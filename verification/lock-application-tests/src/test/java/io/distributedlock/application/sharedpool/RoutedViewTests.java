@@ -28,8 +28,7 @@ class RoutedViewTests {
 		Throwable failure = catchThrowable(() -> new PoolApplication(WEB, "spring.profiles.active=routed",
 				"spring.main.lazy-initialization=" + lazy, "logging.level.org.springframework.boot.diagnostics=off")
 			.close());
-		assertThat(failure)
-			.hasMessageContainingAll("spring.jpa.open-in-view=false", "release-idle-connection");
+		assertThat(failure).hasMessageContainingAll("spring.jpa.open-in-view=false", "release-idle-connection");
 	}
 
 	@ParameterizedTest
