@@ -8,8 +8,8 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.async.MethodThreads;
-import io.distributedlock.spring.audit.MethodLock;
 import io.distributedlock.spring.job.JobLifecycle;
+import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.transaction.OnActiveTransaction;
 import io.distributedlock.spring.transaction.TransactionRule;
@@ -41,8 +41,6 @@ public final class DefaultDistributedLockAdvisor implements DistributedLockAdvis
 
 	private final Advice advice;
 
-	private final BooleanSupplier losesThreadLocals;
-
 	private final BooleanSupplier enabled;
 
 	private volatile @Nullable BeanFactory beanFactory;
@@ -69,7 +67,6 @@ public final class DefaultDistributedLockAdvisor implements DistributedLockAdvis
 		Supplier<MethodThreads> threads = SingletonSupplier
 			.of(() -> new MethodThreads(virtualThreads.getAsBoolean(), decorators.get()));
 		this.enabled = () -> settingsOnce.get().enabled();
-		this.losesThreadLocals = () -> settingsOnce.get().enabled() && !threads.get().hasDecorators();
 		Supplier<TransactionRule> transactions = SingletonSupplier.of(() -> transactionRule(settingsOnce.get()));
 		this.advice = new DistributedLockInterceptor(this.source, locksOnce, settingsOnce,
 				new AsynchronousCalls(locksOnce, threads, transactions), transactions,
@@ -98,25 +95,25 @@ public final class DefaultDistributedLockAdvisor implements DistributedLockAdvis
 			.toList();
 	}
 
-	static DeclaredLock declaredLock(MethodLock lock) {
+	public static DeclaredLock declaredLock(MethodLock lock) {
 		LockOperation operation = lock.operation();
 		return new DeclaredLock(operation.location(), operation.name(), operation.settings(), operation.mode());
 	}
 
-	boolean losesThreadLocals() {
-		return this.losesThreadLocals.getAsBoolean();
-	}
-
-	boolean isEnabled() {
+	public boolean isEnabled() {
 		return this.enabled.getAsBoolean();
 	}
 
-	LockOperationSource source() {
+	public LockOperationSource source() {
 		return this.source;
 	}
 
-	void setDeferErrors(boolean deferErrors) {
-		this.pointcut.setDeferErrors(deferErrors);
+	/**
+	 * Leaves invalid annotations to the startup audit, instead of failing the creation of
+	 * the first bean that has one.
+	 */
+	public void deferErrors() {
+		this.pointcut.setDeferErrors(true);
 	}
 
 	@Override

@@ -9,7 +9,6 @@ import java.lang.classfile.instruction.ArrayLoadInstruction;
 import java.lang.classfile.instruction.ArrayStoreInstruction;
 import java.lang.classfile.instruction.BranchInstruction;
 import java.lang.classfile.instruction.ConstantInstruction;
-import java.lang.classfile.instruction.ConstantInstruction.IntrinsicConstantInstruction;
 import java.lang.classfile.instruction.ConvertInstruction;
 import java.lang.classfile.instruction.DiscontinuedInstruction;
 import java.lang.classfile.instruction.ExceptionCatch;
@@ -40,27 +39,33 @@ import java.lang.constant.MethodTypeDesc;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
+import io.distributedlock.spring.audit.ClassFiles.Body;
 import io.distributedlock.spring.audit.Value.Expression;
 import io.distributedlock.spring.audit.Value.Instance;
 import io.distributedlock.spring.audit.Value.Known;
 
 /**
  * Determines the receiver and the arguments of each call in a method. It simulates the
- * operand stack and the local variables, slot by slot, in one forward pass. A loop is
- * seen as in its first iteration. A lambda or method reference counts as a call at the
- * place where it is created.
+ * operand stack and the local variables, slot by slot. A lambda or method reference
+ * counts as a call at the place where it is created.
  */
 final class MethodInterpreter implements Consumer<CodeElement> {
 
 	private static final Pattern COROUTINE_VARIABLE = Pattern.compile("[LIJZCBSFD]\\$\\d+");
 
-	private static final Set<String> CONVERSIONS = Set.of("valueOf", "intValue", "longValue", "toString");
+	private static final Pattern CONVERSIONS = Pattern
+		.compile("java/.*\\.(valueOf|intValue|longValue|toString|parseLong|parseInt|fromString)"
+				+ "|kotlin/coroutines/jvm/internal/Boxing\\.box\\w+");
+
+	private static final Pattern SINGLETONS = Pattern
+		.compile("java/util/((List|Set)\\.of|Collections\\.singleton(List)?)");
 
 	private final List<Call> calls = new ArrayList<>();
 
@@ -73,6 +78,8 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 	private final Map<Label, Frame> targets = new HashMap<>();
 
 	private final Map<Label, List<Label>> handlers = new HashMap<>();
+
+	private final Set<Label> activeHandlers = new HashSet<>();
 
 	private Frame frame = new Frame(new HashMap<>(), new ArrayList<>());
 
@@ -89,6 +96,21 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 		this.fields = fields;
 		for (int i = 0; i < slots.size(); i++) {
 			this.frame.locals().put(i, slots.get(i));
+		}
+	}
+
+	void run(Body body) {
+		Frame entry = this.frame.merge(this.frame);
+		body.accept(this);
+		// Only backward jumps remain. A second pass merges what a loop has changed.
+		if (!this.targets.isEmpty()) {
+			this.calls.clear();
+			this.results.clear();
+			this.handlers.clear();
+			this.activeHandlers.clear();
+			this.frame = entry;
+			this.fallsThrough = true;
+			body.accept(this);
 		}
 	}
 
@@ -125,9 +147,8 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 			case ConstantInstruction constant -> push(value(constant), constant.typeKind().slotSize());
 			case LoadInstruction load ->
 				push(this.frame.locals().getOrDefault(load.slot(), Known.NOTHING), load.typeKind().slotSize());
-			case StoreInstruction store ->
-				this.frame.locals().put(store.slot(), pop(store.typeKind().slotSize()).getFirst());
-			case IncrementInstruction increment -> this.frame.locals().put(increment.slot(), Known.NOTHING);
+			case StoreInstruction store -> store(store.slot(), pop(store.typeKind().slotSize()).getFirst());
+			case IncrementInstruction increment -> store(increment.slot(), Known.NOTHING);
 			case FieldInstruction field -> access(field);
 			case InvokeInstruction call -> invoke(call);
 			case InvokeDynamicInstruction call -> invokeDynamic(call);
@@ -137,7 +158,7 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 			}
 			case NewPrimitiveArrayInstruction _, NewReferenceArrayInstruction _ -> replace(1, 1);
 			case NewMultiArrayInstruction array -> replace(array.dimensions(), 1);
-			case ArrayLoadInstruction load -> replace(2, load.typeKind().slotSize());
+			case ArrayLoadInstruction load -> push(element(pop(2)), load.typeKind().slotSize());
 			case ArrayStoreInstruction store -> pop(2 + store.typeKind().slotSize());
 			case TypeCheckInstruction check when check.opcode() == Opcode.INSTANCEOF -> replace(1, 1);
 			case ConvertInstruction widen when widen.opcode() == Opcode.I2L -> push(pop(1).getFirst(), 2);
@@ -156,14 +177,18 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 		}
 	}
 
+	private void store(int slot, Value value) {
+		this.frame.locals().put(slot, value);
+		reachHandlers();
+	}
+
+	private void reachHandlers() {
+		this.activeHandlers.forEach((handler) -> jump(handler, new Frame(this.frame.locals(), List.of(Known.NOTHING))));
+	}
+
 	private Value value(ConstantInstruction constant) {
 		if (constant.opcode() == Opcode.ACONST_NULL) {
 			return Known.COMPUTED_STREAM;
-		}
-		// 0L is often the initial value of a variable, whose later values one pass
-		// misses.
-		if (constant instanceof IntrinsicConstantInstruction && constant.typeKind() != TypeKind.INT) {
-			return Known.NOTHING;
 		}
 		if (constant.constantValue() instanceof String text) {
 			this.strings.add(text);
@@ -245,10 +270,24 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 		if (slots.isEmpty() || !(slots.get(0) instanceof Expression first)) {
 			return Known.NOTHING;
 		}
-		if (owner.startsWith("java/") && CONVERSIONS.contains(name)) {
+		String method = owner + "." + name;
+		boolean oneValue = slots.stream().allMatch(first::equals);
+		if (oneValue && (CONVERSIONS.matcher(method).matches() || SINGLETONS.matcher(method).matches())) {
 			return first;
 		}
-		return descriptor.startsWith("()") ? new Expression(first.text() + "." + name) : Known.NOTHING;
+		if (descriptor.startsWith("()")) {
+			return new Expression(first.text() + "." + name);
+		}
+		if (!owner.startsWith("java/util/")) {
+			return Known.NOTHING;
+		}
+		return name.equals("get") ? element(slots) : new Expression(first.text() + "." + Expression.UNKNOWN);
+	}
+
+	private static Value element(List<Value> operands) {
+		String index = (operands.getLast() instanceof Expression known) ? known.text() : Expression.UNKNOWN;
+		return (operands.getFirst() instanceof Expression container)
+				? new Expression(container.text() + "[" + index + "]") : Known.NOTHING;
 	}
 
 	private void invokeDynamic(InvokeDynamicInstruction call) {
@@ -261,6 +300,9 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 				default -> Opcode.INVOKESTATIC;
 			};
 			String owner = body.owner().descriptorString().replaceFirst("^L(.*);$", "$1");
+			int slots = parameterSlots(body.invocationType());
+			captured
+				.addAll(Collections.nCopies(Math.max(0, slots - captured.size()), new Expression(Expression.ELEMENT)));
 			this.calls.add(new Call(opcode, owner, body.methodName(), body.lookupDescriptor(), captured, this.line));
 		}
 		push(Known.NOTHING, TypeKind.from(call.typeSymbol().returnType()).slotSize());
@@ -291,9 +333,9 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 			this.frame = this.fallsThrough ? this.frame.merge(jumped) : jumped;
 		}
 		this.fallsThrough = true;
-		for (Label handler : this.handlers.getOrDefault(label, List.of())) {
-			jump(handler, new Frame(this.frame.locals(), List.of(Known.NOTHING)));
-		}
+		this.activeHandlers.addAll(this.handlers.getOrDefault(label, List.of()));
+		this.activeHandlers.remove(label);
+		reachHandlers();
 	}
 
 	private void replace(int popped, int pushed) {
@@ -326,8 +368,7 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 	 * @param owner the internal name of the type that the instruction names
 	 * @param name the name of the called method
 	 * @param descriptor its descriptor
-	 * @param slots the receiver and the arguments, of which a lambda has only those that
-	 * it captures
+	 * @param slots the receiver and the arguments
 	 * @param line the line in the source file, or 0
 	 */
 	record Call(Opcode opcode, String owner, String name, String descriptor, List<Value> slots, int line) {
@@ -342,7 +383,7 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 
 		Frame merge(Frame other) {
 			Frame merged = new Frame(new HashMap<>(this.locals), new ArrayList<>(this.stack));
-			other.locals.forEach((index, value) -> merged.locals.merge(index, value, Value::merge));
+			other.locals.forEach((index, value) -> merged.locals.merge(index, value, Value::mergeVariable));
 			for (int i = 0; i < Math.min(this.stack.size(), other.stack.size()); i++) {
 				merged.stack.set(i, this.stack.get(i).merge(other.stack.get(i)));
 			}

@@ -23,6 +23,7 @@ import io.distributedlock.spring.audit.MethodInterpreter.Call;
 import io.distributedlock.spring.audit.Value.Expression;
 import io.distributedlock.spring.audit.Value.Instance;
 import io.distributedlock.spring.audit.Value.Known;
+import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.SpringCalls;
 import io.distributedlock.text.Printable;
@@ -224,7 +225,7 @@ final class SelfCalls {
 				return;
 			}
 			MethodInterpreter interpreter = new MethodInterpreter(slots, this.fields);
-			body.accept(interpreter);
+			interpreter.run(body);
 			Set<String> under = SelfCalls.this.calledUnder.computeIfAbsent(body, (same) -> new HashSet<>());
 			if (!body.equals(this.entry)) {
 				under.addAll(acquired);

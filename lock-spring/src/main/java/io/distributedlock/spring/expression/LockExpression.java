@@ -1,14 +1,14 @@
 package io.distributedlock.spring.expression;
 
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 
-import io.distributedlock.text.KeyForm;
 import io.distributedlock.text.KeyText.UnusableValueException;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.expression.EvaluationException;
+import org.springframework.expression.spel.SpelNode;
 
 /**
  * One expression of an annotation, parsed and checked. Expression text comes from
@@ -68,6 +68,31 @@ public final class LockExpression {
 	}
 
 	/**
+	 * Rejects a kept key that contains none of the values that it should have.
+	 * @throws EvaluationException if unrelated calls would be duplicates
+	 */
+	public static void requireValue(List<LockExpression> key, @Nullable Object target, @Nullable Object[] arguments) {
+		List<String> missing = new ArrayList<>();
+		for (LockExpression part : key) {
+			if (!part.analysis.plain()) {
+				List<String> ofPart = (part.argument < 0) ? part.evaluator.findMissing(target, arguments) : null;
+				if (ofPart == null) {
+					return;
+				}
+				missing.addAll(ofPart);
+			}
+		}
+		if (!missing.isEmpty()) {
+			key.getFirst().site.confirmation()
+				.requireForCall(() -> "The key has no value, because " + String.join(" and ", missing)
+						+ ((missing.size() > 1) ? " are" : " is")
+						+ " null or empty. With keepFor, the call would be a duplicate of unrelated calls."
+						+ " Pass a value. To run such calls without the lock, set condition = \"!T(org.springframework.util.ObjectUtils).isEmpty("
+						+ missing.getFirst() + ")\".");
+		}
+	}
+
+	/**
 	 * Gives the argument that the expression stands for.
 	 * @return its index, or -1 if the expression is more than one variable
 	 */
@@ -99,18 +124,25 @@ public final class LockExpression {
 	 * @param argument the index of the argument that is the whole expression, or -1
 	 * @param prefix the literal text that each value starts with, possibly empty
 	 * @param plain whether the expression is plain text, which is then the prefix
-	 * @param warnings the findings that do not fail startup
-	 * @param types the declared types whose members the expression uses
-	 * @param forms the lists and records that the values are known to be
+	 * @param ast the syntax tree, or null for plain text and a key generator
+	 * @param check the declared types of that tree
 	 */
-	public record Analysis(@Nullable String source, int argument, String prefix, boolean plain,
-			List<AnnotationProblem> warnings, Set<Class<?>> types, List<KeyForm> forms) {
+	public record Analysis(@Nullable String source, int argument, String prefix, boolean plain, @Nullable SpelNode ast,
+			@Nullable ExpressionCheck check) {
 	}
 
 	@FunctionalInterface
 	interface Evaluator {
 
 		@Nullable Object evaluate(@Nullable Object target, @Nullable Object[] arguments);
+
+		/**
+		 * Returns the null or empty values that the expression reads, or null if it also
+		 * has another value.
+		 */
+		default @Nullable List<String> findMissing(@Nullable Object target, @Nullable Object[] arguments) {
+			return null;
+		}
 
 	}
 

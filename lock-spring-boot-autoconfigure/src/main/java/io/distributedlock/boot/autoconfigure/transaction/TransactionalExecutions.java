@@ -43,8 +43,12 @@ public final class TransactionalExecutions implements Executions, AcquisitionHoo
 	/** Null if no lock needs it, because its creation makes Hibernate record loads. */
 	private final @Nullable EarlierReads reads;
 
-	public TransactionalExecutions(TransactionRule rule, DistributedLockProperties properties) {
+	/** Each can reject an acquisition with an exception. */
+	private final List<Runnable> guards;
+
+	public TransactionalExecutions(TransactionRule rule, DistributedLockProperties properties, List<Runnable> guards) {
 		this.rule = rule;
+		this.guards = guards;
 		this.idle = properties.transaction().releaseIdleConnection() ? new IdleConnections() : null;
 		boolean forget = properties.transaction().forgetEarlierReads();
 		boolean byName = properties.locks().values().stream().anyMatch((lock) -> lock.forgetEarlierReads() != null);
@@ -81,6 +85,7 @@ public final class TransactionalExecutions implements Executions, AcquisitionHoo
 
 	@Override
 	public void beforeAcquire() {
+		this.guards.forEach(Runnable::run);
 		if (this.idle != null) {
 			this.idle.run();
 		}

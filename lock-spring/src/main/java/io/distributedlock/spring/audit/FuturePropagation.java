@@ -1,12 +1,13 @@
-package io.distributedlock.spring.aop;
+package io.distributedlock.spring.audit;
 
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import io.distributedlock.spring.async.CallerTenant.Propagation;
-import io.distributedlock.spring.audit.Finding;
-import io.distributedlock.spring.audit.MethodLock;
+import io.distributedlock.spring.async.MethodThreads;
+import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.spring.method.OuterAdvice;
@@ -23,22 +24,27 @@ import org.springframework.scheduling.annotation.AsyncAnnotationBeanPostProcesso
  */
 final class FuturePropagation {
 
-	private static final String ACTION = "Declare a TaskDecorator bean that copies these values. For a"
-			+ " ThreadLocal<String> TENANT, write: " + Propagation.DECORATOR + " If there is nothing to propagate,"
-			+ " write: @Bean TaskDecorator noPropagation() { return (task) -> task; }";
+	private static final String ACTION = "Declare a TaskDecorator bean named " + MethodThreads.DECORATOR_BEAN
+			+ " that copies these values. The library copies Spring Security's context, and applies the other"
+			+ " TaskDecorator beans too. For a ThreadLocal<String> TENANT, write: " + Propagation.DECORATOR
+			+ " If there is nothing else to copy, write: @Bean(defaultCandidate = false) TaskDecorator "
+			+ MethodThreads.DECORATOR_BEAN + "() { return (task) -> task; }";
 
 	private FuturePropagation() {
 	}
 
-	static List<Finding> check(Class<?> type, List<MethodLock> locks, DefaultDistributedLockAdvisor advisor,
-			ListableBeanFactory beans) {
-		List<LockOperation> moved = locks.stream()
+	static Stream<Finding> check(AuditedBean bean) {
+		Class<?> type = bean.type();
+		List<LockOperation> moved = bean.locks()
+			.stream()
 			.map(MethodLock::operation)
 			.filter((operation) -> operation.style() == MethodStyle.FUTURE)
-			.filter((operation) -> !runsOnAsyncExecutor(operation.method(), type, beans))
+			.filter((operation) -> !runsOnAsyncExecutor(operation.method(), type, bean.factory()))
 			.toList();
-		if (moved.isEmpty() || !advisor.losesThreadLocals()) {
-			return List.of();
+		// Any other decorator may have been written for logging or tracing alone.
+		if (moved.isEmpty() || !bean.advisor().isEnabled()
+				|| bean.factory().containsBean(MethodThreads.DECORATOR_BEAN)) {
+			return Stream.empty();
 		}
 		String methods = moved.stream()
 			.map((operation) -> operation.method().getName())
@@ -46,12 +52,12 @@ final class FuturePropagation {
 			.sorted()
 			.collect(Collectors.joining(", "));
 		String problem = "a locked method that returns a future (" + methods + ") runs on another thread, without"
-				+ " the caller's thread-local values, such as the tenant, the user or the key of a data source.";
+				+ " the caller's thread-local values, such as the tenant or the key of a data source.";
 		if (moved.stream().anyMatch((operation) -> hasAsync(operation.method(), type))) {
 			problem += " @Async prevents that only with @EnableAsync, and without Resilience4j's @Retry and"
 					+ " @TimeLimiter.";
 		}
-		return List.of(new Finding(type.getName(), problem, ACTION, true, null));
+		return Stream.of(Finding.error(type.getName(), problem, ACTION));
 	}
 
 	private static boolean runsOnAsyncExecutor(Method method, Class<?> type, ListableBeanFactory beans) {
