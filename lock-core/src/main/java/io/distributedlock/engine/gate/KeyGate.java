@@ -740,6 +740,10 @@ public abstract class KeyGate {
 		}
 	}
 
+	void tellOfLocalHandoff() {
+		context().listeners().notify((listener) -> listener.onLocalHandoff(this.key, calls().name()));
+	}
+
 	void tellOfRemoteHandoff() {
 		context().listeners().notify((listener) -> listener.onRemoteHandoff(this.key, calls().name()));
 	}

@@ -95,6 +95,9 @@ public final class Waiter {
 	/** What the caller has at a {@link CallerGate}. Guarded by the gate's mutex. */
 	@Nullable Seat seat;
 
+	/** See {@link PermitTurns#arrived}. Guarded by the gate's mutex. */
+	int dueAfterReturns;
+
 	/** The first known holder: a local owner or an instance id. Guarded by the mutex. */
 	@Nullable Object waitedFor;
 

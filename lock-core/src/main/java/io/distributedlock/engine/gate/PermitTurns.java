@@ -1,0 +1,104 @@
+package io.distributedlock.engine.gate;
+
+/**
+ * Decides whether a released permit is passed to a local caller, and how many of the
+ * callers need an entry in the store's queue (rule E23). The {@link CallerGate} acts.
+ * <p>
+ * The wait times of other instances are unknown, so a handoff must not lengthen their
+ * waits. A caller therefore receives a permit locally only when it is
+ * {@linkplain #isDue due}, and one entry stands for only as many callers as its permit
+ * can serve. The estimates affect only the order and the throughput. Guarded by the mutex
+ * of the key.
+ */
+final class PermitTurns {
+
+	/** A shorter queue is served through its entries before any caller is due. */
+	private static final int LONG_QUEUE = 4;
+
+	/** Averages over about eight holds. */
+	private static final double HOLD_WEIGHT = 0.125;
+
+	private final HandoffRules rules;
+
+	/** The number of permits that were returned to the store. It may overflow. */
+	private int returned;
+
+	/** The store has served all entries that were queued before this time. */
+	private long servedUntil = Long.MIN_VALUE;
+
+	/** The average part of a time slice that one hold uses. */
+	private double usage = 1;
+
+	/** How long the latest entry has been in the store's queue. */
+	private long queueTime;
+
+	/** Additional requests for permits that may be free. Unlimited until a rejection. */
+	private int probes = AskSchedule.PLACES;
+
+	PermitTurns(HandoffRules rules) {
+		this.rules = rules;
+	}
+
+	void arrived(Waiter waiter, int entries) {
+		waiter.dueAfterReturns = this.returned + entries + 1;
+	}
+
+	void returned() {
+		this.returned++;
+	}
+
+	void refused(Seat seat, long now) {
+		this.probes = 0;
+		this.queueTime = Math.max(this.queueTime, now - seat.queuedAt);
+	}
+
+	/**
+	 * Begins the time slice of a permit that the store has granted.
+	 * @param latency the duration of the command that acquired it
+	 */
+	void granted(Seat seat, Grant grant, long latency) {
+		this.servedUntil = Math.max(this.servedUntil, seat.queuedAt);
+		this.queueTime = grant.turnStart - seat.queuedAt;
+		if (!seat.attempt.refused) {
+			this.probes = Math.min(this.probes + 1, AskSchedule.PLACES);
+		}
+		grant.slice = this.rules.permitSlice(latency, this.queueTime, seat.waiter.profile.waitTime());
+	}
+
+	/** Records a release, and returns whether the next caller may have that permit. */
+	boolean released(Seat held, Waiter next, long now) {
+		Hold ended = held.hold();
+		Grant grant = ended.grant;
+		boolean suits = next.profile.permits() == held.waiter.profile.permits()
+				&& this.rules.suitsPermit(ended, next.profile, now);
+		long heldFor = now - ended.startedAt;
+		double used = (suits && heldFor < grant.slice) ? (double) heldFor / grant.slice : 1;
+		this.usage += HOLD_WEIGHT * (used - this.usage);
+		return suits && now - grant.turnStart < grant.slice && isDue(next);
+	}
+
+	/**
+	 * Returns whether a caller of another instance that queued before this caller arrived
+	 * has had its chance. Either the store has served a later entry, or this instance has
+	 * returned a permit for each of its own earlier entries and one more.
+	 */
+	private boolean isDue(Waiter waiter) {
+		return waiter.enteredAt < this.servedUntil || this.returned - waiter.dueAfterReturns >= 0;
+	}
+
+	/**
+	 * Returns how many callers need an entry.
+	 * @param callers how many would have one without local handoffs
+	 * @param waitTime the wait time of the first caller
+	 */
+	int entries(int callers, long waitTime) {
+		// A caller without an entry can wait for two passes through the store's queue.
+		double passes = (double) waitTime / Math.max(1, this.queueTime);
+		int callersPerEntry = (int) Math.min(this.rules.leases(), Math.min(1 / this.usage, 2 * passes));
+		if (callers < LONG_QUEUE || callersPerEntry < 2) {
+			return Integer.MAX_VALUE;
+		}
+		return Math.ceilDiv(callers, callersPerEntry) + this.probes;
+	}
+
+}
