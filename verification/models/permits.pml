@@ -65,8 +65,9 @@ bool changed[PERMITS];
 byte dueAt[CALLS];
 byte arrived, served, entries, returned, admitted, tokens, head;
 byte beforeLone = LONE;  /* the number of local callers that arrived before the lone caller */
-bool loneQueued, stale;  /* stale: a holder has not yet closed a permit that the store has removed */
-byte unrecorded;         /* holders of a permit that the store has removed */
+bool loneQueued;
+bool stale;       /* the store has removed an expired permit */
+byte unrecorded;  /* callers that have received such a permit */
 
 inline serve(p) {
   if

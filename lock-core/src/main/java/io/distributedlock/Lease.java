@@ -70,7 +70,8 @@ public interface Lease extends AutoCloseable {
 	/**
 	 * Returns a number that rises with every lease of this key, for the protected
 	 * resource to check: it should let nobody in whose token is lower than one it has
-	 * seen. A nested lease has the token of the lease that it nests in.
+	 * seen. A nested lease has the token of the lease that it nests in. Successive
+	 * holders of a semaphore's permit can have the same token, unless it is fair.
 	 * <p>
 	 * Show it before you read what you are going to change, as the first statement of
 	 * each transaction, and go on only if it updates a row:

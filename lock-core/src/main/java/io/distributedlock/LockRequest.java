@@ -136,10 +136,10 @@ public final class LockRequest {
 
 	/**
 	 * Returns a request that differs in whether the lock is fair. The order applies only
-	 * to callers that request it, and can change under overload.
+	 * to callers that request it, and can change under overload. A fair semaphore also
+	 * gives each lease a new token.
 	 * @param fair true to serve the callers of all instances in order of arrival
 	 * @return the new request
-	 * @throws IllegalArgumentException if the request has several permits
 	 */
 	public LockRequest withFair(boolean fair) {
 		return with(this.settings.withFair(fair));
@@ -151,8 +151,8 @@ public final class LockRequest {
 	 * fewer than its own number hold the key.
 	 * @param permits one for an ordinary lock
 	 * @return the new request
-	 * @throws IllegalArgumentException if the number is out of range, or the request is
-	 * fair; one that reads is refused when it is used
+	 * @throws IllegalArgumentException if the number is out of range; a request that
+	 * reads is refused when it is used
 	 */
 	public LockRequest withPermits(int permits) {
 		return with(this.settings.withPermits(permits));

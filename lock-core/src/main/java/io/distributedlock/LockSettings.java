@@ -100,11 +100,6 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 			throw new IllegalArgumentException("permits is " + permits + ", but it must be between 1 and " + MAX_PERMITS
 					+ ". Use 1 for an exclusive lock, or the number of concurrent holders for a semaphore.");
 		}
-		if (permits != null && permits > 1 && Boolean.TRUE.equals(fair)) {
-			throw new IllegalArgumentException(
-					"permits = " + permits + " cannot be combined with fair = true, because a semaphore"
-							+ " does not serve callers in FIFO order. Remove fair.");
-		}
 		if (Boolean.TRUE.equals(shed) && (Boolean.TRUE.equals(fair) || (permits != null && permits > 1))) {
 			throw new IllegalArgumentException(
 					"shed = true cannot be combined with fair = true or with more than 1 permit,"

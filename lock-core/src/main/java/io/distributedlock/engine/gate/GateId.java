@@ -25,8 +25,11 @@ record GateId(Kind kind, long ttl, String keyId) {
 		/** Readers of whom each has a grant of its own, since it ends by itself. */
 		SINGLE_READER,
 
-		/** Holders of permits. */
+		/** Holders of permits that can be passed on locally. */
 		PERMITS,
+
+		/** Holders of permits that only the store assigns. */
+		FAIR_PERMITS,
 
 		/** Parallel calls that re-enter a hold one at a time. */
 		NESTED
@@ -38,7 +41,10 @@ record GateId(Kind kind, long ttl, String keyId) {
 			return profile.renew() ? new GateId(Kind.READERS, profile.ttl(), key.id())
 					: new GateId(Kind.SINGLE_READER, 0, key.id());
 		}
-		return new GateId((profile.permits() > 1) ? Kind.PERMITS : Kind.STRICT_ORDER, 0, key.id());
+		if (profile.permits() > 1) {
+			return new GateId(profile.fair() ? Kind.FAIR_PERMITS : Kind.PERMITS, 0, key.id());
+		}
+		return new GateId(Kind.STRICT_ORDER, 0, key.id());
 	}
 
 	static GateId nested(LockKey key) {
@@ -49,7 +55,7 @@ record GateId(Kind kind, long ttl, String keyId) {
 		return switch (this.kind) {
 			case READERS -> new ReaderGate(gates, key, this);
 			case NESTED -> new NestedGate(gates, key, this);
-			case STRICT_ORDER, SINGLE_READER, PERMITS -> new CallerGate(gates, key, this);
+			case STRICT_ORDER, SINGLE_READER, PERMITS, FAIR_PERMITS -> new CallerGate(gates, key, this);
 		};
 	}
 
@@ -58,7 +64,7 @@ record GateId(Kind kind, long ttl, String keyId) {
 	}
 
 	Share share(Profile profile) {
-		return (this.kind == Kind.PERMITS) ? new Share.Permits(profile.permits()) : Share.READERS;
+		return (this.kind == Kind.PERMITS || this.kind == Kind.FAIR_PERMITS) ? new Share.Permits(profile.permits()) : Share.READERS;
 	}
 
 }
