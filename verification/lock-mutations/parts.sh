@@ -10,7 +10,7 @@ readonly WITHOUT_NULLS=NEGATE_CONDITIONALS,CONDITIONALS_BOUNDARY,MATH,INCREMENTS
 
 part_engine() {
   local code=(Watchdog Grant HandoffRules LeaseConfirmation)
-  local tests=({RenewalRules,DeadlineRace,TimeSlice,DeadlineRules,GrantRules,HoldRules,OvertakingRules,LeaseConfirmation}Tests)
+  local tests=({RenewalRules,DeadlineRace,TimeSlice,DeadlineRules,GrantRules,HoldRules,OvertakingRules,LeaseConfirmation,PermitHandoff}Tests)
   timeout=2500 excluded=gate,all mutate_java lock-core lock-test
 }
 
@@ -28,12 +28,12 @@ part_handoff() {
 }
 
 part_queues() {
-  local code=(SharedGrant Seat.suits LineGate.sendExtension
-    'CallerGate.(nestInHold|close|end|answered|answeredTooLate|granted|nestWaiting|passed|revoked|lost|stopHolding|lose)'
+  local code=(SharedGrant Seat.suits LineGate.sendExtension 'PermitTurns.(arrived|returned|released|isDue)'
+    'CallerGate.(nestInHold|close|end|passPermit|answered|answeredTooLate|granted|begin|nestWaiting|passed|revoked|lost|stopHolding|lose)'
     'ReaderGate.(expireIfDue|nestInHold|holdToReenter|join|close|leave|closeToNewcomers|openToNewcomers|drop|adopt|release)'
     'ReaderGate.(sendExtend|extended|admit|answered|granted|revoked|lost|tend|loseReader|lose)')
   local tests=({Fair,Permit,Reader,Downgrade,LateAnswer}RulesTests {SlowReply,LostHold,LostRecord,LeftoverRecord,DifferentTtls,LeaseEnd}Tests
-    {NestedOwner,SharedOwner,Overload}RulesTests {ReaderLoss,ReportedLoss,TtlCommand,ExpiredRecord,ReaderRenewal}Tests)
+    {NestedOwner,SharedOwner,Overload}RulesTests {ReaderLoss,ReportedLoss,TtlCommand,ExpiredRecord,ReaderRenewal,PermitHandoff}Tests)
   local kept_calls='deliver|dieIfIdle|contendIfSomebodyWaits|ask.*|refused|failed|sit|due|moveLimitTowards'
   timeout=2500 excluded=gate,all mutate_java lock-core lock-test
 }

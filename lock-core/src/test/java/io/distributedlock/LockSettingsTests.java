@@ -107,8 +107,6 @@ class LockSettingsTests {
 		assertThatIllegalArgumentException().isThrownBy(() -> request.withPermits(0)).withMessageContaining("permits");
 		assertThatIllegalArgumentException().isThrownBy(() -> request.withPermits(10_001))
 			.withMessageContaining("between 1 and 10000");
-		assertThatIllegalArgumentException().isThrownBy(() -> request.withPermits(2).withFair(true))
-			.withMessageContaining("Remove fair");
 		assertThatIllegalArgumentException().isThrownBy(() -> request.withStore(" ")).withMessageContaining("store");
 		assertThatIllegalArgumentException()
 			.isThrownBy(() -> request.withMinHold(Duration.ofHours(2)).settings().orElse(LockSettings.DEFAULTS))

@@ -15,8 +15,10 @@ final class PermitTurns {
 	/** A shorter queue is served through its entries before any caller is due. */
 	private static final int LONG_QUEUE = 4;
 
-	/** Averages over about eight holds. */
-	private static final double HOLD_WEIGHT = 0.125;
+	private static final int AVERAGED_HOLDS = 8;
+
+	/** A store that replies this quickly can take more requests, in nanoseconds. */
+	private static final long QUICK_REPLY = 5_000_000;
 
 	private final HandoffRules rules;
 
@@ -26,14 +28,19 @@ final class PermitTurns {
 	/** The store has served all entries that were queued before this time. */
 	private long servedUntil = Long.MIN_VALUE;
 
+	/** The latest reply granted a permit to a first request, so no caller was queued. */
+	private boolean queueEmpty;
+
 	/** The average part of a time slice that one hold uses. */
 	private double usage = 1;
+
+	private int samples;
 
 	/** How long the latest entry has been in the store's queue. */
 	private long queueTime;
 
-	/** Additional requests for permits that may be free. Unlimited until a rejection. */
-	private int probes = AskSchedule.PLACES;
+	/** Additional requests, which double in each round trip while permits are free. */
+	private int probes;
 
 	PermitTurns(HandoffRules rules) {
 		this.rules = rules;
@@ -48,6 +55,7 @@ final class PermitTurns {
 	}
 
 	void refused(Seat seat, long now) {
+		this.queueEmpty = false;
 		this.probes = 0;
 		this.queueTime = Math.max(this.queueTime, now - seat.queuedAt);
 	}
@@ -59,9 +67,8 @@ final class PermitTurns {
 	void granted(Seat seat, Grant grant, long latency) {
 		this.servedUntil = Math.max(this.servedUntil, seat.queuedAt);
 		this.queueTime = grant.turnStart - seat.queuedAt;
-		if (!seat.attempt.refused) {
-			this.probes = Math.min(this.probes + 1, AskSchedule.PLACES);
-		}
+		this.queueEmpty = !seat.attempt.refused;
+		this.probes = (this.queueEmpty && latency < QUICK_REPLY) ? Math.min(this.probes + 1, AskSchedule.PLACES) : 0;
 		grant.slice = this.rules.permitSlice(latency, this.queueTime, seat.waiter.profile.waitTime());
 	}
 
@@ -73,17 +80,19 @@ final class PermitTurns {
 				&& this.rules.suitsPermit(ended, next.profile, now);
 		long heldFor = now - ended.startedAt;
 		double used = (suits && heldFor < grant.slice) ? (double) heldFor / grant.slice : 1;
-		this.usage += HOLD_WEIGHT * (used - this.usage);
+		this.samples = Math.min(this.samples + 1, AVERAGED_HOLDS);
+		this.usage += (used - this.usage) / this.samples;
 		return suits && now - grant.turnStart < grant.slice && isDue(next);
 	}
 
 	/**
 	 * Returns whether a caller of another instance that queued before this caller arrived
 	 * has had its chance. Either the store has served a later entry, or this instance has
-	 * returned a permit for each of its own earlier entries and one more.
+	 * returned a permit for each of its own earlier entries and one more. If the queue was
+	 * empty, the reply to the next request reveals a new caller.
 	 */
 	private boolean isDue(Waiter waiter) {
-		return waiter.enteredAt < this.servedUntil || this.returned - waiter.dueAfterReturns >= 0;
+		return this.queueEmpty || waiter.enteredAt < this.servedUntil || this.returned - waiter.dueAfterReturns >= 0;
 	}
 
 	/**

@@ -99,9 +99,17 @@ class KindsOfLocksTests {
 
 	@Test
 	void whatDoesNotGoTogetherIsAnErrorAtStartUp() {
-		this.memory.withPropertyValues("distributed-lock.locks.desk.permits=2")
+		this.memory.withPropertyValues("distributed-lock.locks.desk.shed=true")
 			.run((context) -> assertThat(context.getStartupFailure()).rootCause()
-				.hasMessageContaining("permits = 2 cannot be combined with fair = true"));
+				.hasMessageContaining("shed = true cannot be combined with fair = true"));
+	}
+
+	@Test
+	void semaphoreCanBeFair() {
+		this.memory.withPropertyValues("distributed-lock.locks.seats.fair=true")
+			.run((context) -> assertThat(guests(context.getBean(Library.class), context.getBean(LockTemplate.class),
+					LockRequest.of("seats").withPermits(2)))
+				.isOne());
 	}
 
 	/** Counts how many more get in while one is in. */

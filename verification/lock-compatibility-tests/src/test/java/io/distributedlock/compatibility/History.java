@@ -2,10 +2,9 @@ package io.distributedlock.compatibility;
 
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -55,6 +54,9 @@ final class History {
 				if (!tokens.mayBeFollowedBy(hold)) {
 					faults.add(hold + " began after one with a token that shuts it out");
 				}
+				if (hold.kind() == Kind.PERMIT && running.stream().anyMatch((other) -> other.token() == hold.token())) {
+					faults.add(hold + " has the token of one of " + running);
+				}
 				running.add(hold);
 			}
 		});
@@ -66,7 +68,8 @@ final class History {
 	 */
 	private static final class Tokens {
 
-		private final Set<Long> ofPermits = new HashSet<>();
+		/** The instance that has used the token of a permit. */
+		private final Map<Long, String> ofPermits = new HashMap<>();
 
 		private long highest;
 
@@ -75,7 +78,7 @@ final class History {
 		boolean add(Hold ended) {
 			this.highest = Math.max(this.highest, ended.token());
 			if (ended.kind() == Kind.PERMIT) {
-				this.ofPermits.add(ended.token());
+				this.ofPermits.put(ended.token(), ended.instance());
 			}
 			else if (ended.kind() != Kind.READ) {
 				this.highestOfWriters = Math.max(this.highestOfWriters, ended.token());
@@ -87,7 +90,7 @@ final class History {
 			return switch (next.kind()) {
 				case PLAIN, FAIR, WRITE -> next.token() > this.highest;
 				case READ -> next.token() >= this.highestOfWriters;
-				case PERMIT -> !this.ofPermits.contains(next.token());
+				case PERMIT -> this.ofPermits.getOrDefault(next.token(), next.instance()).equals(next.instance());
 			};
 		}
 

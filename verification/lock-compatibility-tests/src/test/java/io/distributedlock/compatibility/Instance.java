@@ -23,7 +23,12 @@ import io.distributedlock.engine.LockEngine;
  */
 final class Instance {
 
+	/** The load with which many threads use only one semaphore. */
+	static final String SEMAPHORE = "semaphore";
+
 	private static final int THREADS = 6;
+
+	private static final int SEMAPHORE_THREADS = 24;
 
 	/** In nanoseconds. */
 	private static final int LONGEST_WORK = 2_000_000;
@@ -47,7 +52,7 @@ final class Instance {
 	/**
 	 * Runs an instance.
 	 * @param args its name, store and address, the ttl of its locks, how long it runs,
-	 * and a seed
+	 * a seed, and the load
 	 * @throws Exception if a lock could not be had
 	 */
 	public static void main(String[] args) throws Exception {
@@ -63,7 +68,7 @@ final class Instance {
 			}
 			System.out.println("ready");
 			System.in.read();
-			instance.run(Duration.parse(args[4]), Long.parseLong(args[5]));
+			instance.run(Duration.parse(args[4]), Long.parseLong(args[5]), args[6].equals(SEMAPHORE));
 			instance.holds.forEach((hold) -> System.out.println(hold.line()));
 		}
 		System.out.println("done");
@@ -71,15 +76,21 @@ final class Instance {
 		System.exit(0);
 	}
 
-	private void run(Duration time, long seed) throws Exception {
-		ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+	private void run(Duration time, long seed, boolean semaphore) throws Exception {
+		int count = semaphore ? SEMAPHORE_THREADS : THREADS;
+		ExecutorService threads = Executors.newFixedThreadPool(count);
 		long end = System.nanoTime() + time.toNanos();
 		List<Future<?>> all = new ArrayList<>();
-		for (int i = 0; i < THREADS; i++) {
+		for (int i = 0; i < count; i++) {
 			Random random = new Random(seed + i);
 			all.add(threads.submit(() -> {
 				while (System.nanoTime() < end) {
-					holdSomething(random);
+					if (semaphore) {
+						hold(Kind.PERMIT, 0, random.nextInt(LONGEST_WORK));
+					}
+					else {
+						holdSomething(random);
+					}
 				}
 			}));
 		}

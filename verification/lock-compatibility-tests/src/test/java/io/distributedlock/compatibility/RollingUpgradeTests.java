@@ -38,6 +38,8 @@ class RollingUpgradeTests {
 
 	private static final Duration TIME = Duration.ofSeconds(Integer.getInteger("lock.test.seconds", 20));
 
+	private static final Duration SEMAPHORE_TIME = Duration.ofSeconds(5);
+
 	private static final Duration TTL = Duration.ofSeconds(30);
 
 	private static final long SEED = 13;
@@ -124,23 +126,46 @@ class RollingUpgradeTests {
 		}
 	}
 
+	@Test
+	@Tag("all")
+	void instancesShareABusySemaphoreInRedis() throws Exception {
+		try (RedisServerProcess server = RedisServerProcess.start()) {
+			shareSemaphore(Store.REDIS, String.valueOf(server.port()));
+		}
+	}
+
+	/** Only this version passes permits on locally, and shares entries in the queue. */
+	private static void shareSemaphore(Store store, String address) throws Exception {
+		List<Hold> holds = run(store, address, TTL, SEMAPHORE_TIME, Instance.SEMAPHORE);
+		assertThat(new History(holds).faults()).isEmpty();
+		List<Hold> current = holds.stream().filter((hold) -> hold.instance().equals("new")).toList();
+		logger.info("{}: {} holds of permits, {} in this version", store, holds.size(), current.size());
+		assertThat(current).as("share of this version").hasSizeBetween(holds.size() / 10, holds.size() * 9 / 10);
+		assertThat(current.stream().map(Hold::token).distinct().count()).isLessThan(current.size());
+	}
+
 	private static void shareLocks(Store store, String address) throws Exception {
 		shareLocks(store, address, TTL);
 	}
 
 	private static void shareLocks(Store store, String address, Duration ttl) throws Exception {
+		verify(store, run(store, address, ttl, TIME, "all"));
+	}
+
+	private static List<Hold> run(Store store, String address, Duration ttl, Duration time, String load)
+			throws Exception {
 		List<Process> instances = new ArrayList<>();
 		try {
-			Process old = start("old", Release.get().classPathBefore(), store, address, TTL);
+			Process old = start("old", Release.get().classPathBefore(), store, address, TTL, time, load);
 			instances.add(old);
 			awaitReady(old);
-			Process current = start("new", System.getProperty("java.class.path"), store, address, ttl);
+			Process current = start("new", System.getProperty("java.class.path"), store, address, ttl, time, load);
 			instances.add(current);
 			awaitReady(current);
 			for (Process instance : instances) {
 				begin(instance);
 			}
-			verify(store, instances.stream().flatMap((instance) -> holds(instance).stream()).toList());
+			return instances.stream().flatMap((instance) -> holds(instance).stream()).toList();
 		}
 		finally {
 			for (Process instance : instances) {
@@ -158,11 +183,11 @@ class RollingUpgradeTests {
 		assertThat(changes).hasSize(8).allSatisfy((key, count) -> assertThat(count).isGreaterThan(1));
 	}
 
-	private static Process start(String name, String classPath, Store store, String address, Duration ttl)
+	private static Process start(String name, String classPath, Store store, String address, Duration ttl, Duration time, String load)
 			throws IOException {
 		return ChildJvm
-			.of(classPath, Instance.class, name, store.name(), address, ttl.toString(), TIME.toString(),
-					String.valueOf(Seeds.fixed(SEED)))
+			.of(classPath, Instance.class, name, store.name(), address, ttl.toString(), time.toString(),
+					String.valueOf(Seeds.fixed(SEED)), load)
 			.redirectError(ProcessBuilder.Redirect.INHERIT)
 			.start();
 	}

@@ -18,6 +18,7 @@ final class ContentionScenarios extends Scenarios {
 
 	static final List<Scenario> ALL = List.of(new Scenario("handoff", ContentionScenarios::handoff),
 			new Scenario("fair", ContentionScenarios::fair), new Scenario("permits", ContentionScenarios::permits),
+			new Scenario("permitHandoff", ContentionScenarios::permitHandoff),
 			new Scenario("readWrite", ContentionScenarios::readWrite),
 			new Scenario("overtaking", ContentionScenarios::overtaking),
 			new Scenario("backgroundRelease", ContentionScenarios::backgroundRelease),
@@ -41,6 +42,31 @@ final class ContentionScenarios extends Scenarios {
 
 	private static void permits(World world) {
 		contend(world, PERMIT);
+	}
+
+	/** Rule E23: permits are passed on while callers cancel or extend their leases. */
+	private static void permitHandoff(World world) {
+		LockEngine a = world.engine();
+		LockEngine b = world.sameOrAnother(a);
+		world.mayTake(Duration.ofMillis(200));
+		for (int i = 0; i < 7; i++) {
+			world.thread("caller", () -> {
+				hold(world, a, PERMIT, 1);
+				hold(world, a, PERMIT, 1);
+				world.cycle(a, PERMIT);
+			});
+		}
+		world.sometime("cancelled", () -> {
+			CompletableFuture<Lease> future = a.acquireAsync(PERMIT);
+			if (!future.cancel(false)) {
+				world.workAndClose(future.get(), PERMIT);
+			}
+		});
+		world.sometime("extending", () -> {
+			Lease lease = b.acquire(PERMIT);
+			lease.extend(Duration.ofMinutes(1));
+			world.workAndClose(lease, PERMIT);
+		});
 	}
 
 	private static void readWrite(World world) {

@@ -56,6 +56,8 @@ final class Holders {
 		else {
 			this.world.check(use.reads ? others.stream().allMatch(Use::reads) : others.size() < permits(request),
 					"Mutual exclusion is violated");
+			this.world.check(use.reads || others.stream().noneMatch((other) -> other.token == use.token),
+					"Two owners have one token");
 			this.world.check(!exclusive || own.stream().allMatch((other) -> other.token == use.token),
 					"One owner has two tokens");
 		}

@@ -123,9 +123,9 @@ class DroppedSettingsTests {
 	@Test
 	@Tag("gate")
 	void spellingsThatCannotBeCombinedDoNotPreventStartup(CapturedOutput output) {
-		this.runner.withPropertyValues(LOCKS + ".order-service-buy.permits=2", LOCKS + "[OrderService.buy].fair=true")
+		this.runner.withPropertyValues(LOCKS + ".order-service-buy.shed=true", LOCKS + "[OrderService.buy].fair=true")
 			.run((context) -> assertThat(settingsOfBuy(context).fair()).isTrue());
-		assertThat(output).contains("cannot be combined", "does not serve callers in FIFO order");
+		assertThat(output).contains("cannot be combined", "wait times are not predicted");
 	}
 
 	@Test
