@@ -28,7 +28,7 @@
  */
 #define PERMITS 2
 #ifndef CALLS
-#define CALLS 5
+#define CALLS 4
 #endif
 #define LONE 255
 

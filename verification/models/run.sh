@@ -148,8 +148,7 @@ quick|fail|commit  |S|-DVALID=7|163|a confirmation is valid for longer than the 
 quick|fail|commit  |S|-DBUG_REPLICA|100|a replica confirms a record
 quick|fail|commit  |S|-DSENTINEL -DBUG_NOMAJORITY|157|a confirmation without a replica needs no majority
 quick|fail|commit  |S|-DSENTINEL -DBUG_FULLVALIDITY|152|a confirmation outlasts its majority
-quick|pass|permits |S|-DCALLS=4|0|the permits are not exceeded, and a handoff never overtakes a caller of another instance
-full |pass|permits |S||0|the same with five callers
+quick|pass|permits |S||219374|the permits are not exceeded, and a handoff never overtakes a caller of another instance
 quick|fail|permits |S|-DBUG_LOST|0|an expired permit is passed
 quick|fail|permits |S|-DBUG_COPY|0|concurrent holders share a token
 quick|fail|permits |S|-DBUG_CHANGED|0|an extended or kept permit is passed

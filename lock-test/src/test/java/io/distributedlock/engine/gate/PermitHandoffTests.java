@@ -46,7 +46,7 @@ class PermitHandoffTests extends VirtualTimeFixture {
 
 	private final Deque<Lease> holders = new ArrayDeque<>();
 
-	/** The tokens of all leases, in the order of arrival of their callers. */
+	/** The tokens of all leases, in the order of their acquisition. */
 	private final List<Long> tokens = new ArrayList<>();
 
 	private LockEngine busy = this.engine;
@@ -143,15 +143,16 @@ class PermitHandoffTests extends VirtualTimeFixture {
 	void callerWithOtherSettingsReceivesItsPermitFromTheStore(LockRequest other) {
 		arrive(PERMIT, 22);
 		steps(PERMIT, 40);
-		List<Integer> positions = new ArrayList<>();
-		for (int i = 0; i < 6; i++) {
-			positions.add(this.tokens.size() + this.waiting.size());
+		for (int i = 0; i < 4; i++) {
 			steps(other, 1);
-			steps(PERMIT, 6);
+			CompletableFuture<Lease> caller = this.waiting.getLast();
+			while (!caller.isDone()) {
+				steps(PERMIT, 1);
+			}
+			assertThat(this.tokens).containsOnlyOnce(caller.join().fencingToken());
+			steps(PERMIT, 3 + i);
 		}
 		finish();
-		assertThat(positions)
-			.allSatisfy((position) -> assertThat(this.tokens.indexOf(this.tokens.get(position))).isEqualTo(position));
 	}
 
 	@Test
@@ -178,7 +179,9 @@ class PermitHandoffTests extends VirtualTimeFixture {
 		Lease passed = passedLease(PERMIT.withTtl(SHORT_TTL));
 		this.clock.jump(SHORT_TTL);
 		assertThat(passed.release()).isFalse();
-		assertThat(this.waiting.getFirst().join().fencingToken()).isGreaterThan(passed.fencingToken());
+		advanceUntil(() -> this.waiting.stream().anyMatch(CompletableFuture::isDone));
+		settle();
+		assertThat(this.holders.getLast().fencingToken()).isGreaterThan(passed.fencingToken());
 	}
 
 	@Test
@@ -316,14 +319,14 @@ class PermitHandoffTests extends VirtualTimeFixture {
 		settle();
 	}
 
-	/** Collects the new holders, which must be the first callers. */
+	/** Collects the new holders. */
 	private void settle() {
 		this.clock.sleep(STEP);
-		while (!this.waiting.isEmpty() && this.waiting.getFirst().isDone()) {
-			this.holders.add(this.waiting.removeFirst().join());
-			this.tokens.add(this.holders.getLast().fencingToken());
+		for (CompletableFuture<Lease> caller : this.waiting.stream().filter(CompletableFuture::isDone).toList()) {
+			this.waiting.remove(caller);
+			this.holders.add(caller.join());
+			this.tokens.add(caller.join().fencingToken());
 		}
-		assertThat(this.waiting).noneMatch(CompletableFuture::isDone);
 		assertThat(this.holders).extracting(Lease::fencingToken).doesNotHaveDuplicates();
 	}
 

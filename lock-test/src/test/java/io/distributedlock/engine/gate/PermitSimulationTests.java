@@ -86,7 +86,6 @@ class PermitSimulationTests extends VirtualTimeFixture {
 			lones.add(call(List.of(lone), 1, () -> request, holdMillis, 37));
 			finish();
 		}
-		System.out.println("SIM " + instances + "x" + threads + " " + crowds + lones);
 		assertThat(lones.getLast().longestWait()).isLessThanOrEqualTo(lones.getFirst().longestWait() * 5 / 4);
 		assertThat(crowds.getLast().calls()).isGreaterThanOrEqualTo(crowds.getFirst().calls() * 95 / 100);
 	}
@@ -98,7 +97,6 @@ class PermitSimulationTests extends VirtualTimeFixture {
 		Result result = call(Stream.generate(this::connect).limit(4).toList(), 25,
 				() -> stock().withPermits(50).withWaitTime(Duration.ofSeconds(3)), 50, 0);
 		finish();
-		System.out.println("SIM slow " + result);
 		// Without handoffs, the store allows 133 calls in this time.
 		assertThat(result.calls()).isGreaterThan(1000);
 	}
@@ -111,7 +109,6 @@ class PermitSimulationTests extends VirtualTimeFixture {
 		Result with = call(List.of(connect()), passing, () -> request, holdMillis, 0);
 		Result without = call(List.of(connect()), fair, () -> request.withFair(true), holdMillis, 0);
 		finish();
-		System.out.println("SIM mixed " + passing + " " + fair + " " + with + without);
 		assertThat(((double) with.calls() / passing) / ((double) without.calls() / fair)).isBetween(0.4, 1.5);
 	}
 
