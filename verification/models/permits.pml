@@ -9,8 +9,8 @@
  * A released permit may be passed to the first local caller in two cases:
  *   - Since that caller arrived, the instance has returned more permits than it had entries then.
  *   - The store has granted an entry that was queued after that caller arrived.
- * The model allows a return at any time, which covers the end of a time slice. It omits a third case: the latest reply
- * showed an empty queue. That case lasts until the next reply, and can violate only property 4.
+ * The model allows a return at any time, which covers the end of a time slice. It omits two further cases: the latest
+ * reply showed an empty queue, or the store is congested. They last until the next quick reply, and affect only property 4.
  *
  * Properties:
  *   1. No more than PERMITS callers hold a permit.

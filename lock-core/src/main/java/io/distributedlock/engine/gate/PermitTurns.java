@@ -72,8 +72,12 @@ final class PermitTurns {
 		grant.slice = this.rules.permitSlice(latency, this.queueTime, seat.waiter.profile.waitTime());
 	}
 
-	/** Records a release, and returns whether the next caller may have that permit. */
-	boolean released(Seat held, Waiter next, long now) {
+	/**
+	 * Records a release, and returns whether the next caller may have that permit.
+	 * @param congested whether the store is so busy that further commands would delay the
+	 * callers of other instances too
+	 */
+	boolean released(Seat held, Waiter next, boolean congested, long now) {
 		Hold ended = held.hold();
 		Grant grant = ended.grant;
 		boolean suits = next.profile.permits() == held.waiter.profile.permits()
@@ -82,7 +86,7 @@ final class PermitTurns {
 		double used = (suits && heldFor < grant.slice) ? (double) heldFor / grant.slice : 1;
 		this.samples = Math.min(this.samples + 1, AVERAGED_HOLDS);
 		this.usage += (used - this.usage) / this.samples;
-		return suits && now - grant.turnStart < grant.slice && isDue(next);
+		return suits && now - grant.turnStart < grant.slice && (congested || isDue(next));
 	}
 
 	/**

@@ -30,6 +30,11 @@ final class RequestWindow {
 		return this.inFlight < (this.slow ? this.size : Math.max(this.size, permits));
 	}
 
+	/** Returns whether the store is still busy with requests that it answers slowly. */
+	boolean isCongested() {
+		return this.slow && this.inFlight > 0;
+	}
+
 	/** Returns the number of requests in flight, including the new one. */
 	int begin() {
 		return ++this.inFlight;
