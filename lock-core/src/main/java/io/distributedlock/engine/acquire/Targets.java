@@ -170,11 +170,12 @@ public final class Targets {
 			return "the lock store '" + store.name()
 					+ "' does not support read locks. Use mode = WRITE, or use another store.";
 		}
-		if (settings.permits() != null && settings.permits() > 1 && !shares) {
+		boolean semaphore = settings.permits() != null && settings.permits() > 1;
+		if (semaphore && !shares) {
 			return "the lock store '" + store.name()
 					+ "' does not support semaphores. Use permits = 1, or use another store.";
 		}
-		if (Boolean.TRUE.equals(settings.fair()) && !(store instanceof FairLockStore)) {
+		if (Boolean.TRUE.equals(settings.fair()) && !semaphore && !(store instanceof FairLockStore)) {
 			return "the lock store '" + store.name()
 					+ "' does not support fair locks. Remove fair = true, or use another store.";
 		}
