@@ -17,6 +17,8 @@ final class RequestWindow {
 	/** A reply is slow if it trails the quickest one by this fraction of its timeout. */
 	private static final int SLOW_DIVISOR = 10;
 
+	private final int maxSize;
+
 	private int inFlight;
 
 	private int size = INITIAL_SIZE;
@@ -25,9 +27,17 @@ final class RequestWindow {
 
 	private long quickest = Long.MAX_VALUE;
 
+	/**
+	 * Creates a window.
+	 * @param sequential whether further requests would only wait in the store's client
+	 */
+	RequestWindow(boolean sequential) {
+		this.maxSize = sequential ? INITIAL_SIZE : Integer.MAX_VALUE;
+	}
+
 	/** While replies are quick, all permits can be requested concurrently. */
 	boolean hasRoom(int permits) {
-		return this.inFlight < (this.slow ? this.size : Math.max(this.size, permits));
+		return this.inFlight < Math.min(this.maxSize, this.slow ? this.size : Math.max(this.size, permits));
 	}
 
 	/** Returns whether the store is still busy with requests that it answers slowly. */

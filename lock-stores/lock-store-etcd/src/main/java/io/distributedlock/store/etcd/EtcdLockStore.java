@@ -28,6 +28,7 @@ import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.StoreBuilder;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.DeadlineWatch;
+import io.distributedlock.spi.internal.SequentialStore;
 import io.distributedlock.spi.options.StoreOptions;
 import io.distributedlock.store.etcd.attempts.Reservations;
 import io.distributedlock.store.etcd.attempts.TrackedAttempts;
@@ -94,7 +95,7 @@ import io.etcd.jetcd.ClientBuilder;
  * when etcd is away, and say why; others keep requests until it is back.
  */
 public final class EtcdLockStore implements SharedLockStore, FairLockStore, SignallingLockStore, InspectableLockStore,
-		MultiLockStore, MessagingLockStore {
+		MultiLockStore, MessagingLockStore, SequentialStore {
 
 	private final String name;
 

@@ -33,6 +33,7 @@ import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.StoreBuilder;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.SequentialStore;
 import io.distributedlock.spi.options.StoreOptions;
 import io.distributedlock.store.zookeeper.command.AbandonTask;
 import io.distributedlock.store.zookeeper.command.AcquireTask;
@@ -102,7 +103,7 @@ import io.distributedlock.store.zookeeper.session.StoreSettings;
  * Safe for use by many threads. Close it when done.
  */
 public final class ZooKeeperLockStore implements SharedLockStore, FairLockStore, MultiLockStore, SignallingLockStore,
-		InspectableLockStore, MessagingLockStore {
+		InspectableLockStore, MessagingLockStore, SequentialStore {
 
 	private final StoreSettings settings;
 
