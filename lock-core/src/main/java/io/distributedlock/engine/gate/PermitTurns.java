@@ -111,7 +111,7 @@ final class PermitTurns {
 		if (callers < LONG_QUEUE || callersPerEntry < 2) {
 			return Integer.MAX_VALUE;
 		}
-		return Math.ceilDiv(callers, callersPerEntry) + this.probes;
+		return Math.max(1, (callers + callersPerEntry / 2) / callersPerEntry) + this.probes;
 	}
 
 }

@@ -17,7 +17,8 @@ final class RequestWindow {
 	/** A reply is slow if it trails the quickest one by this fraction of its timeout. */
 	private static final int SLOW_DIVISOR = 10;
 
-	private final int maxSize;
+	/** Whether further commands would only wait in the store's client. */
+	private final boolean sequential;
 
 	private int inFlight;
 
@@ -27,22 +28,22 @@ final class RequestWindow {
 
 	private long quickest = Long.MAX_VALUE;
 
-	/**
-	 * Creates a window.
-	 * @param sequential whether further requests would only wait in the store's client
-	 */
 	RequestWindow(boolean sequential) {
-		this.maxSize = sequential ? INITIAL_SIZE : Integer.MAX_VALUE;
+		this.sequential = sequential;
 	}
 
 	/** While replies are quick, all permits can be requested concurrently. */
 	boolean hasRoom(int permits) {
-		return this.inFlight < Math.min(this.maxSize, this.slow ? this.size : Math.max(this.size, permits));
+		int room = this.slow ? this.size : Math.max(this.size, permits);
+		return this.inFlight < (this.sequential ? Math.min(room, INITIAL_SIZE) : room);
 	}
 
-	/** Returns whether the store is still busy with requests that it answers slowly. */
-	boolean isCongested() {
-		return this.slow && this.inFlight > 0;
+	/**
+	 * Returns whether a release would have to wait for earlier commands.
+	 * @param releasing whether an earlier release has no reply yet
+	 */
+	boolean isCongested(boolean releasing) {
+		return (this.slow && this.inFlight > 0) || (this.sequential && releasing);
 	}
 
 	/** Returns the number of requests in flight, including the new one. */
