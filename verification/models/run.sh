@@ -149,12 +149,12 @@ quick|fail|commit  |S|-DBUG_REPLICA|100|a replica confirms a record
 quick|fail|commit  |S|-DSENTINEL -DBUG_NOMAJORITY|157|a confirmation without a replica needs no majority
 quick|fail|commit  |S|-DSENTINEL -DBUG_FULLVALIDITY|152|a confirmation outlasts its majority
 quick|pass|permits |S||219374|the permits are not exceeded, and a handoff never overtakes a caller of another instance
-quick|fail|permits |S|-DBUG_LOST|0|an expired permit is passed
-quick|fail|permits |S|-DBUG_COPY|0|concurrent holders share a token
-quick|fail|permits |S|-DBUG_CHANGED|0|an extended or kept permit is passed
-quick|fail|permits |S|-DBUG_ANYCALLER|0|a permit is passed to any caller
-quick|fail|permits |S|-DBUG_ENTRIES|0|the instance's own entries are not counted
-quick|fail|permits |S|-DBUG_FROMGRANT|0|a grant admits callers that arrived after its request
+quick|fail|permits |S|-DBUG_LOST|6147|an expired permit is passed
+quick|fail|permits |S|-DBUG_COPY|3522|concurrent holders share a token
+quick|fail|permits |S|-DBUG_CHANGED|3521|an extended or kept permit is passed
+quick|fail|permits |S|-DBUG_ANYCALLER|35999|a permit is passed to any caller
+quick|fail|permits |S|-DBUG_ENTRIES|35941|the instance's own entries are not counted
+quick|fail|permits |S|-DBUG_FROMGRANT|53197|a grant admits callers that arrived after its request
 ROWS
 }
 

@@ -64,7 +64,8 @@ record GateId(Kind kind, long ttl, String keyId) {
 	}
 
 	Share share(Profile profile) {
-		return (this.kind == Kind.PERMITS || this.kind == Kind.FAIR_PERMITS) ? new Share.Permits(profile.permits()) : Share.READERS;
+		return (this.kind == Kind.PERMITS || this.kind == Kind.FAIR_PERMITS) ? new Share.Permits(profile.permits())
+				: Share.READERS;
 	}
 
 }

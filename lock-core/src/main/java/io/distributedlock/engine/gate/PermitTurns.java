@@ -5,10 +5,9 @@ package io.distributedlock.engine.gate;
  * callers need an entry in the store's queue (rule E23). The {@link CallerGate} acts.
  * <p>
  * The wait times of other instances are unknown, so a handoff must not lengthen their
- * waits. A caller therefore receives a permit locally only when it is
- * {@linkplain #isDue due}, and one entry stands for only as many callers as its permit
- * can serve. The estimates affect only the order and the throughput. Guarded by the mutex
- * of the key.
+ * waits. A caller therefore receives a permit locally only when it is {@linkplain #isDue
+ * due}, and one entry stands for only as many callers as its permit can serve. The
+ * estimates affect only the order and the throughput. Guarded by the mutex of the key.
  */
 final class PermitTurns {
 
@@ -92,8 +91,8 @@ final class PermitTurns {
 	/**
 	 * Returns whether a caller of another instance that queued before this caller arrived
 	 * has had its chance. Either the store has served a later entry, or this instance has
-	 * returned a permit for each of its own earlier entries and one more. If the queue was
-	 * empty, the reply to the next request reveals a new caller.
+	 * returned a permit for each of its own earlier entries and one more. If the queue
+	 * was empty, the reply to the next request reveals a new caller.
 	 */
 	private boolean isDue(Waiter waiter) {
 		return this.queueEmpty || waiter.enteredAt < this.servedUntil || this.returned - waiter.dueAfterReturns >= 0;

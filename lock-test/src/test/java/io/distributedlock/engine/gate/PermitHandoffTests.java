@@ -1,5 +1,6 @@
 package io.distributedlock.engine.gate;
 
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -20,7 +21,12 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.VirtualTimeFixture;
+import io.distributedlock.spi.LockStore;
+import io.distributedlock.spi.SharedLockStore;
+import io.distributedlock.spi.SignallingLockStore;
+import io.distributedlock.spi.internal.SequentialStore;
 import io.distributedlock.test.CommandKind;
+import io.distributedlock.test.Fault;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -221,6 +227,22 @@ class PermitHandoffTests extends VirtualTimeFixture {
 		}
 		assertThat(lone.join().release()).isTrue();
 		finish();
+	}
+
+	@Test
+	void permitIsPassedWhileASequentialStoreIsBusyWithARelease() {
+		LockStore sequential = (LockStore) Proxy.newProxyInstance(getClass().getClassLoader(),
+				new Class<?>[] { SharedLockStore.class, SignallingLockStore.class, SequentialStore.class },
+				(_, method, arguments) -> method.invoke(this.faults.store(), arguments));
+		this.busy = engine((builder) -> builder.store(sequential));
+		passedLease(PERMIT);
+		this.faults.resetCounts();
+		this.faults.next(CommandKind.RELEASE_SHARED, Fault.delay(Duration.ofMillis(100)));
+		for (int i = 0; i < 40; i++) {
+			this.holders.removeFirst().releaseAsync();
+			arrive(PERMIT, 1);
+		}
+		assertThat(this.faults.count(CommandKind.RELEASE_SHARED)).isOne();
 	}
 
 	@Test

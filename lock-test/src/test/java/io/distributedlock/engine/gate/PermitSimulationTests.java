@@ -129,8 +129,8 @@ class PermitSimulationTests extends VirtualTimeFixture {
 	}
 
 	private LockEngine connect() {
-		FaultyLockStore store = this.clock
-			.faulty(this.server.connect("instance-" + this.fleet.size(), this.timer, () -> Duration.ofNanos(MILLIS / 2)));
+		FaultyLockStore store = this.clock.faulty(
+				this.server.connect("instance-" + this.fleet.size(), this.timer, () -> Duration.ofNanos(MILLIS / 2)));
 		store.otherwise((_) -> {
 			long now = this.clock.nanoTime();
 			long done = this.storeBusyUntil.updateAndGet((until) -> now + Math.max(0, until - now) + this.commandTime);

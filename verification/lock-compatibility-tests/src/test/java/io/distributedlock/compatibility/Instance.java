@@ -51,8 +51,8 @@ final class Instance {
 
 	/**
 	 * Runs an instance.
-	 * @param args its name, store and address, the ttl of its locks, how long it runs,
-	 * a seed, and the load
+	 * @param args its name, store and address, the ttl of its locks, how long it runs, a
+	 * seed, and the load
 	 * @throws Exception if a lock could not be had
 	 */
 	public static void main(String[] args) throws Exception {

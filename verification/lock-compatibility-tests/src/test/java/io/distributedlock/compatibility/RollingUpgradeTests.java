@@ -183,8 +183,8 @@ class RollingUpgradeTests {
 		assertThat(changes).hasSize(8).allSatisfy((key, count) -> assertThat(count).isGreaterThan(1));
 	}
 
-	private static Process start(String name, String classPath, Store store, String address, Duration ttl, Duration time, String load)
-			throws IOException {
+	private static Process start(String name, String classPath, Store store, String address, Duration ttl,
+			Duration time, String load) throws IOException {
 		return ChildJvm
 			.of(classPath, Instance.class, name, store.name(), address, ttl.toString(), time.toString(),
 					String.valueOf(Seeds.fixed(SEED)), load)
