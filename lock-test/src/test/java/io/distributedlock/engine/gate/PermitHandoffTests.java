@@ -27,6 +27,7 @@ import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.internal.SequentialStore;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
+import io.distributedlock.test.FaultyLockStore;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -231,18 +232,20 @@ class PermitHandoffTests extends VirtualTimeFixture {
 
 	@Test
 	void permitIsPassedWhileASequentialStoreIsBusyWithARelease() {
+		FaultyLockStore connection = this.clock.faulty(this.server.connect("busy"));
 		LockStore sequential = (LockStore) Proxy.newProxyInstance(getClass().getClassLoader(),
 				new Class<?>[] { SharedLockStore.class, SignallingLockStore.class, SequentialStore.class },
-				(_, method, arguments) -> method.invoke(this.faults.store(), arguments));
+				(_, method, arguments) -> method.invoke(connection.store(), arguments));
 		this.busy = engine((builder) -> builder.store(sequential));
-		passedLease(PERMIT);
-		this.faults.resetCounts();
-		this.faults.next(CommandKind.RELEASE_SHARED, Fault.delay(Duration.ofMillis(100)));
+		arrive(PERMIT, 12);
+		steps(PERMIT, 30);
+		connection.resetCounts();
+		connection.next(CommandKind.RELEASE_SHARED, Fault.delay(Duration.ofMillis(100)));
 		for (int i = 0; i < 40; i++) {
 			this.holders.removeFirst().releaseAsync();
 			arrive(PERMIT, 1);
 		}
-		assertThat(this.faults.count(CommandKind.RELEASE_SHARED)).isOne();
+		assertThat(connection.count(CommandKind.RELEASE_SHARED)).isOne();
 	}
 
 	@Test
