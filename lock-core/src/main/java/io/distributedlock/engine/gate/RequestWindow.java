@@ -17,6 +17,9 @@ final class RequestWindow {
 	/** A reply is slow if it trails the quickest one by this fraction of its timeout. */
 	private static final int SLOW_DIVISOR = 10;
 
+	/** Whether further commands would only wait in the store's client. */
+	private final boolean sequential;
+
 	private int inFlight;
 
 	private int size = INITIAL_SIZE;
@@ -25,9 +28,22 @@ final class RequestWindow {
 
 	private long quickest = Long.MAX_VALUE;
 
+	RequestWindow(boolean sequential) {
+		this.sequential = sequential;
+	}
+
 	/** While replies are quick, all permits can be requested concurrently. */
 	boolean hasRoom(int permits) {
-		return this.inFlight < (this.slow ? this.size : Math.max(this.size, permits));
+		int room = this.slow ? this.size : Math.max(this.size, permits);
+		return this.inFlight < (this.sequential ? Math.min(room, INITIAL_SIZE) : room);
+	}
+
+	/**
+	 * Returns whether a release would have to wait for earlier commands.
+	 * @param releasing whether an earlier release has no reply yet
+	 */
+	boolean isCongested(boolean releasing) {
+		return (this.slow && this.inFlight > 0) || (this.sequential && releasing);
 	}
 
 	/** Returns the number of requests in flight, including the new one. */
