@@ -234,7 +234,12 @@ abstract class LineGate extends KeyGate {
 	 * @param queued the attempt has a place in the store's queue
 	 */
 	protected long pauseAfterRefusal(Attempt refused, boolean queued) {
-		return queued ? Clock.jitter(this.gates.recheck()) : refused.pauseToPoll(this.gates.recheck());
+		return queued ? recheckDelay(refused) : refused.pauseToPoll(this.gates.recheck());
+	}
+
+	/** Returns when to re-check the queue entry that the store has just confirmed. */
+	protected final long recheckDelay(Attempt queued) {
+		return Clock.jitter(this.gates.recheck() + calls().extraEntryNanos(queued.id));
 	}
 
 	/** The store has not answered. */
