@@ -9,11 +9,13 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
+import io.distributedlock.LockException;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.hook.OverloadException;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.Ticker;
 import io.distributedlock.spi.internal.BusyPoolException;
@@ -91,7 +93,7 @@ public final class JobRetry {
 	}
 
 	/**
-	 * Repeats an acquisition while the pool is busy or the store is unavailable.
+	 * Repeats an acquisition while the pool is busy, or the store overloaded or unavailable.
 	 */
 	public <T> T acquire(Supplier<T> acquisition) {
 		return acquire(acquisition, Duration.ZERO);
@@ -105,7 +107,7 @@ public final class JobRetry {
 	}
 
 	<T> T acquire(Supplier<T> acquisition, Function<LockNotAcquiredException, Duration> contentionLimit) {
-		LockStoreException unknownOutcome = null;
+		LockException unknownOutcome = null;
 		for (long pause = FIRST_PAUSE;; pause = Math.min(2 * pause, LONGEST_PAUSE)) {
 			Duration before = elapsed();
 			try {
@@ -116,6 +118,10 @@ public final class JobRetry {
 					unknownOutcome = ex;
 				}
 				pauseOrThrow(pause, limit(ex, elapsed().minus(before)), ex);
+			}
+			catch (OverloadException ex) {
+				unknownOutcome = ex.mayHaveExecuted() ? ex : unknownOutcome;
+				pauseOrThrow(pause, busyLimit(elapsed().minus(before)), ex);
 			}
 			catch (LockNotAcquiredException ex) {
 				if (!isContention(ex)) {
@@ -128,17 +134,21 @@ public final class JobRetry {
 
 	private Duration limit(LockStoreException failure, Duration attempt) {
 		return switch (failure.getCause()) {
-			// The next attempt can take as long as this one.
-			case BusyPoolException _ -> Durations.max(this.poolLimit.minus(attempt), this.outageLimit);
+			case BusyPoolException _ -> busyLimit(attempt);
 			case StoreException cause when cause.isRetryable() -> this.outageLimit;
 			case null, default -> Duration.ZERO;
 		};
 	}
 
+	// The next attempt can take as long as this one.
+	private Duration busyLimit(Duration attempt) {
+		return Durations.max(this.poolLimit.minus(attempt), this.outageLimit);
+	}
+
 	// After a command with an unknown outcome, the holder may be the failed attempt of
 	// this call, which the engine removes in the background. That is not contention.
 	private void pauseAfterRejection(long pause, Duration contentionLimit, LockNotAcquiredException rejection,
-			@Nullable LockStoreException unknownOutcome) {
+			@Nullable LockException unknownOutcome) {
 		if (unknownOutcome != null && !rejection.earlierCallCompleted()) {
 			pauseOrThrow(pause, Durations.max(this.outageLimit, contentionLimit), unknownOutcome);
 		}

@@ -120,6 +120,9 @@ public final class DeadlockDetector {
 
 	private static final int PROBES_AGAIN = 200;
 
+	/** How many probes per second start at waits that are in the order of their keys. */
+	private static final int PROBES_IN_KEY_ORDER = 10;
+
 	/** How much longer the pauses of all are for each wait that is listed. */
 	private static final long PAUSE_PER_WAIT = 1_000_000_000 / PROBES_AGAIN;
 
@@ -144,6 +147,8 @@ public final class DeadlockDetector {
 
 	private final RateLimit incoming;
 
+	private final RateLimit inKeyOrder;
+
 	private final AtomicLong ignored = new AtomicLong();
 
 	/**
@@ -155,6 +160,7 @@ public final class DeadlockDetector {
 		this.threshold = context.options().deadlockThreshold();
 		this.outgoing = new RateLimit(context.clock(), RATE);
 		this.incoming = new RateLimit(context.clock(), RATE);
+		this.inKeyOrder = new RateLimit(context.clock(), PROBES_IN_KEY_ORDER);
 	}
 
 	/** Receives the messages of a store, if it has any. */
@@ -271,7 +277,7 @@ public final class DeadlockDetector {
 		// An owner that several tasks share may hold more than before.
 		if (this.waits.list(wait)) {
 			expectMessages();
-			if (wait.isBlocked()) {
+			if (wait.isBlocked() && (!wait.isInKeyOrder() || this.inKeyOrder.admits())) {
 				search(wait, List.of(wait.step("", 0)), new HashSet<>(Set.of(wait.id)));
 			}
 		}

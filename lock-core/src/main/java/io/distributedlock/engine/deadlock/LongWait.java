@@ -96,6 +96,15 @@ public final class LongWait {
 	}
 
 	/**
+	 * Returns whether the caller holds only keys that precede the one it waits for, as in
+	 * {@code lockAll}. Such waits alone cannot form a cycle, because the keys would have to
+	 * increase all the way around it.
+	 */
+	boolean isInKeyOrder() {
+		return held().stream().allMatch((lease) -> lease.gate().key().id().compareTo(keyId()) < 0);
+	}
+
+	/**
 	 * Returns the {@linkplain #held held leases} that another caller may be waiting for.
 	 * That caller does not wait for the leases that it is nested in.
 	 * @param other its wait, or null if it is in another JVM

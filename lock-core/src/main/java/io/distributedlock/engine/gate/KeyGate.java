@@ -534,7 +534,7 @@ public abstract class KeyGate {
 	}
 
 	protected LockException storeFailed(Waiter waiter, StoreException cause) {
-		return Refusals.storeFailed(calls(), key(waiter), cause);
+		return Refusals.acquisitionFailed(calls(), key(waiter), cause);
 	}
 
 	// ---- Commands and their results

@@ -2,6 +2,7 @@ package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 
+import io.distributedlock.LockException;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
@@ -10,8 +11,10 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.store.StoreCalls;
+import io.distributedlock.hook.OverloadException;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.BacklogException;
 import io.distributedlock.spi.internal.StoreFailures;
 import org.jspecify.annotations.Nullable;
 
@@ -62,10 +65,11 @@ public final class Refusals {
 
 	/** Rejects a caller whose request was delayed by those of other waiting callers. */
 	static LockNotAcquiredException backlogged(StoreCalls store, LockKey key, long waitTime) {
-		return new LockNotAcquiredException(key, Reason.PREDICTED_TIMEOUT, Duration.ofNanos(waitTime),
+		return new OverloadException(key,
 				"the store '" + store.name()
 						+ "' was busy with the requests of other callers of this instance for the whole wait time of "
-						+ millis(waitTime) + "ms. Retry later, or increase waitTime");
+						+ millis(waitTime) + "ms. Retry later, or increase waitTime",
+				false);
 	}
 
 	/** Who is in the way: somebody that the store has named, null for nobody. */
@@ -108,6 +112,13 @@ public final class Refusals {
 	}
 
 	// ---- The store is out
+
+	/** Reports a failed acquisition as an overload or as an outage (rule E13). */
+	public static LockException acquisitionFailed(StoreCalls store, LockKey key, StoreException cause) {
+		return (cause instanceof BacklogException)
+				? new OverloadException(key, String.valueOf(cause.getMessage()), cause.mayHaveExecuted())
+				: storeFailed(store, key, cause);
+	}
 
 	public static LockStoreException storeFailed(StoreCalls store, LockKey key, StoreException cause) {
 		return store.outage(key, "the acquisition failed, and the lock is not held", cause);

@@ -11,6 +11,7 @@ import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.BacklogException;
 import io.distributedlock.spi.internal.StorePausedException;
 
 /**
@@ -72,7 +73,7 @@ public final class LocalFallback {
 	 * Asks the store for a lock, unless it is known to be out.
 	 * @param question asks it
 	 * @return what it answers, or {@link #LOCAL}; exceptionally only if the store has
-	 * paused, or if one of its startup checks has found a configuration error
+	 * paused or is overloaded, or if one of its startup checks has found a configuration error
 	 */
 	public CompletionStage<AcquireReply> acquire(AcquireCommand command,
 			Supplier<CompletionStage<AcquireReply>> question) {
@@ -96,7 +97,7 @@ public final class LocalFallback {
 			if (this.store.answers().isMisconfigured()) {
 				throw failure;
 			}
-			if (failure instanceof StorePausedException) {
+			if (failure instanceof StorePausedException || failure instanceof BacklogException) {
 				answered();
 				throw failure;
 			}

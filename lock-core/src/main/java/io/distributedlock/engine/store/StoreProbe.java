@@ -9,6 +9,7 @@ import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.BacklogException;
 import io.distributedlock.spi.internal.StorePausedException;
 
 /**
@@ -76,8 +77,10 @@ public final class StoreProbe {
 			answers.failed(failure, sentAt);
 			return;
 		}
-		answers.classify(failure);
-		answers.probeFailed(sentAt);
+		if (!(failure instanceof BacklogException)) {
+			answers.classify(failure);
+			answers.probeFailed(sentAt);
+		}
 		if (failure.mayHaveExecuted()) {
 			abandon(command);
 		}

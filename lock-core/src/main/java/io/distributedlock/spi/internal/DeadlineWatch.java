@@ -96,7 +96,7 @@ public final class DeadlineWatch implements AutoCloseable {
 			boolean busy = !this.commands.isEmpty();
 			this.commands.removeIf((command) -> {
 				if (command.deadline() - now <= 0) {
-					command.giveUp(this.onTimeout);
+					command.timeOut(this.onTimeout);
 				}
 				return command.isDone();
 			});

@@ -66,6 +66,11 @@ public class PendingCommand<R> extends CompletableFuture<R> {
 		}
 	}
 
+	/** Ends the command at its deadline. A store can report a more specific reason. */
+	protected void timeOut(NoReply reason) {
+		giveUp(reason);
+	}
+
 	/** Ends the command with the failure of its latest step. */
 	public final void fail(StoreException failure) {
 		withdraw();

@@ -1,5 +1,7 @@
 package io.distributedlock.store.jdbc.operation;
 
+import java.util.Objects;
+
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.LockKey;
@@ -23,6 +25,9 @@ public abstract class Operation<R> extends PendingCommand<R> {
 
 	/** Whether a batch has omitted this operation because its row was locked. */
 	volatile boolean skipped;
+
+	/** Set before the operation is passed to other threads. */
+	private Backlog.@Nullable Timing timing;
 
 	Operation(LockKey key, long deadline, Lane lane) {
 		super(deadline);
@@ -53,6 +58,24 @@ public abstract class Operation<R> extends PendingCommand<R> {
 
 	final boolean isAlone() {
 		return this.alone;
+	}
+
+	final void submitted(Backlog backlog, long now) {
+		this.timing = backlog.start(now, deadline());
+	}
+
+	final Backlog.Timing timing() {
+		return Objects.requireNonNull(this.timing, "timing");
+	}
+
+	@Override
+	protected final void timeOut(NoReply reason) {
+		giveUp((sent) -> timing().explain(reason.failure(sent), System.nanoTime()));
+	}
+
+	/** Whether it only requests a lock, so that an overload may reject it early. */
+	boolean isAcquisition() {
+		return isForbiddenLate();
 	}
 
 	/**
