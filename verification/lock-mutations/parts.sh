@@ -80,7 +80,7 @@ part_recovery() {
 
 part_rows() {
   local code=('LockRow.(?!wereClaimsRead).*' {Exclusive,Shared,StrictOrder}Commands ForcedRelease 'Shares.(held|expire|hasRoom|last)')
-  local tests=(RowDecisionTests)
+  local tests=({RowDecision,LongQueue}Tests)
   timeout=2500 mutate_java $JDBC $JDBC
 }
 

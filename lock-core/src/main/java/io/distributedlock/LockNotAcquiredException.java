@@ -148,7 +148,7 @@ public class LockNotAcquiredException extends LockException {
 		/**
 		 * With {@code shed = true}: too many wait already, so that this caller could
 		 * probably not be served within its wait time. It was refused at once. Also used
-		 * when this instance has more waiting callers than it can serve.
+		 * when this instance has more waiting callers than it or its store can serve.
 		 */
 		PREDICTED_TIMEOUT,
 

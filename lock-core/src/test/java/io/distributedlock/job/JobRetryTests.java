@@ -9,6 +9,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.hook.OverloadException;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.BusyPoolException;
 import io.distributedlock.spi.internal.StoreFailures;
@@ -102,6 +103,21 @@ class JobRetryTests {
 		RuntimeException shed = rejection(Reason.PREDICTED_TIMEOUT, false);
 		assertFails(() -> retry(JOB, MINUTE).acquire(always(shed), MINUTE), shed);
 		assertThat(this.attempts).isOne();
+	}
+
+	@Test
+	void jobWaitsForAnOverloadedStoreAsForABusyPool() {
+		RuntimeException overload = new OverloadException(JOB.key(), "", false);
+		assertFails(() -> retry(JOB, Duration.ZERO).acquire(failing(overload, HELD)), HELD);
+		this.attemptTime = Duration.ofSeconds(4);
+		assertFails(() -> retry(JOB, Duration.ZERO).acquire(always(overload)), overload);
+		assertThat(elapsed()).isBetween(Duration.ofSeconds(26), Duration.ofSeconds(31));
+	}
+
+	@Test
+	void holderAfterARequestThatAnOverloadDelayedMayBeTheFailedAttempt() {
+		RuntimeException overload = new OverloadException(JOB.key(), "", true);
+		assertThat(retry(JOB, MINUTE).acquire(failing(overload, HELD, HELD))).isEqualTo("lease");
 	}
 
 	@Test

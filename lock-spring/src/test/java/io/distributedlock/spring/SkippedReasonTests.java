@@ -1,15 +1,19 @@
 package io.distributedlock.spring;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockSettings;
+import io.distributedlock.hook.OverloadException;
 import io.distributedlock.spring.aop.AspectSettings;
 import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.shedlock.DistributedLockProvider;
 import io.distributedlock.spring.transaction.OnActiveTransaction;
+import net.javacrumbs.shedlock.core.LockConfiguration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,6 +49,25 @@ class SkippedReasonTests {
 		assertThat(catchThrowable(jobs::withFallback)).isSameAs(hidden ? null : rejection);
 		assertThatNoException().isThrownBy(jobs::withInformedFallback);
 		assertThat(jobs.withResult()).isEqualTo("busy");
+	}
+
+	@Test
+	void overloadOfTheStoreIsNotSkippedEvenWithLoadShedding() {
+		LockNotAcquiredException rejection = new OverloadException(LockKey.of("job"), "", false);
+		Jobs jobs = rejectedWith(rejection, true);
+		assertThat(catchThrowable(jobs::oneLock)).isSameAs(rejection);
+		assertThat(catchThrowable(jobs::twoLocks)).isSameAs(rejection);
+	}
+
+	@Test
+	void shedLockSkipsAJobOnlyForContention() {
+		FakeLocks locks = new FakeLocks();
+		DistributedLockProvider provider = new DistributedLockProvider(locks, "jobs");
+		LockConfiguration job = new LockConfiguration(Instant.now(), "job", Duration.ofMinutes(1), Duration.ofMillis(2));
+		locks.failWith(new LockNotAcquiredException(LockKey.of("job"), Reason.BUSY, Duration.ZERO, ""));
+		assertThat(provider.lock(job)).isEmpty();
+		locks.failWith(new OverloadException(LockKey.of("job"), "", false));
+		assertThat(catchThrowable(() -> provider.lock(job))).isInstanceOf(OverloadException.class);
 	}
 
 	@Test

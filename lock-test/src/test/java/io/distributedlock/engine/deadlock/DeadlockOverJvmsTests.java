@@ -372,6 +372,25 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 	}
 
 	@Test
+	void manyThatWaitInTheOrderOfTheirKeysSendFewProbesAndHideNoCycle() throws Exception {
+		LockEngine one = jvm("one");
+		LockEngine two = jvm("two");
+		heldByAnother(two, lock("hot"));
+		for (int i = 0; i < 300; i++) {
+			one.acquireAllAsync(List.of(LockRequest.of("cold", i).withWaitTime(WAIT), lock("hot")));
+		}
+		this.clock.sleep(Duration.ofSeconds(1));
+		assertThat(this.stores.get("two").messages()).isBetween(1L, 20L);
+		Caller descending = caller("descending", two, lock("b"), lock("a"));
+		Caller ascending = caller("ascending", one, lock("a"), lock("b"));
+		descending.waits();
+		this.clock.sleep(Duration.ofMillis(500));
+		ascending.waits();
+		assertThat(ascending.outcome()).isInstanceOf(DeadlockDetectedException.class);
+		assertThat(descending.outcome()).isNull();
+	}
+
+	@Test
 	void whatIsNoMessageIsIgnored() throws Exception {
 		LockEngine one = jvm("one");
 		InMemoryLockStore sender = this.server.connect("stranger");

@@ -3,6 +3,7 @@ package io.distributedlock.store.jdbc;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -13,6 +14,8 @@ import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AcquireReply.Refused;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ExtendReply;
+import io.distributedlock.spi.QueueingLockStore.Successor;
+import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.Share;
 import io.distributedlock.spi.SharedAcquireCommand;
@@ -83,6 +86,24 @@ class PostgresContentionTests {
 		}
 		assertThat(expiries()).hasSize(3).doesNotContainAnyElementsOf(before);
 		assertThat(this.holder.extend(this.key, this.held, 1)).isInstanceOf(ExtendReply.Yield.class);
+	}
+
+	@Test
+	void everyCommandReportsHowMuchLongerAnEntryBehindTwoHundredOthersLives() {
+		long extra = StoreFixture.TTL.multipliedBy(3).dividedBy(2).toNanos();
+		AttemptId waiting = AttemptId.random();
+		this.holder.acquire(this.key, this.held);
+		this.waiter.enqueue(this.key, waiting);
+		assertThat(this.waiter.store.extraEntryNanos(waiting)).isZero();
+		server.query("INSERT INTO distributed_lock_waiter (lock_key, instance, attempt, since, expires_at)"
+				+ " SELECT lock_key, 'other-' || n, attempt, n, expires_at FROM distributed_lock_waiter,"
+				+ " generate_series(1, 200) n WHERE lock_key = '" + this.key.id() + "'");
+		StoreFixture.get(this.waiter.store.acquireOrEnqueue(repeated(waiting)));
+		assertThat(this.waiter.store.extraEntryNanos(waiting)).isEqualTo(extra);
+		Successor next = new Successor(AttemptId.random(), StoreFixture.TTL, 1);
+		StoreFixture.get(this.holder.store
+			.releaseAndEnqueue(new ReleaseCommand(this.key, this.held, Duration.ZERO, StoreFixture.TIMEOUT), next));
+		assertThat(this.holder.store.extraEntryNanos(next.attempt())).isEqualTo(extra);
 	}
 
 	@Test

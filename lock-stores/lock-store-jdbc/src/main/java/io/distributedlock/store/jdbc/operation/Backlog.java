@@ -6,47 +6,54 @@ import io.distributedlock.spi.internal.BusyPoolException;
 import io.distributedlock.spi.internal.SharedPool;
 
 /**
- * Distinguishes an overload of this instance from an outage (rule D43). A command was
- * delayed by the backlog if both of these conditions hold:
- * <ul>
- * <li>It has spent less than half of its timeout in the database. A command that waits
- * there, for example for a locked row, has a cause that its message must name.</li>
- * <li>The database has completed a batch in the second half of that timeout. An earlier
- * reply could precede an outage.</li>
- * </ul>
+ * Distinguishes an overload of this instance from an outage (rule D43). A command is
+ * <em>delayed</em> if it has spent a tenth of its timeout outside the database, waiting
+ * for its turn or for a connection. A timeout is an overload if the database has
+ * completed a batch since the command was submitted, and either the command or a recent
+ * batch was delayed. Without a delay, the cause is in the database, such as a locked row.
+ * <p>
  * Only the kind of failure depends on these times, and never whether a command may have
- * been executed. All times are in nanoseconds.
+ * been executed. A race between workers can therefore do no harm. All times are in
+ * nanoseconds.
  */
 final class Backlog {
+
+	private static final int DELAY_DIVISOR = 10;
 
 	/** An acquisition is not sent with less than this fraction of its timeout left. */
 	private static final int LAST_CHANCE_DIVISOR = 4;
 
+	private static final String ADVICE = "Retry later, or limit the number of concurrent lock calls. If only one lock"
+			+ " is affected, check whether a long transaction has locked its row.";
+
 	private volatile long answeredAt;
+
+	/** One timeout after the latest reply to a delayed command. */
+	private volatile long until;
 
 	Backlog(long now) {
 		this.answeredAt = now;
-	}
-
-	/** Records that the database has completed a batch. */
-	void answered(long now) {
-		this.answeredAt = now;
+		this.until = now;
 	}
 
 	/** Starts to measure a command. */
 	Timing start(long now, long deadline) {
-		return new Timing(deadline, deadline - now);
+		return new Timing(now, deadline - now);
 	}
 
-	static BacklogException failure(boolean mayHaveExecuted, String advice) {
-		return new BacklogException(
-				"The database is responding, but the command waited too long for other commands of this instance. "
-						+ advice,
-				mayHaveExecuted);
+	/** Returns whether the database is answering delayed commands. */
+	boolean exists(long now) {
+		return this.until - now > 0;
 	}
 
 	static BacklogException failure(boolean mayHaveExecuted) {
-		return failure(mayHaveExecuted, "Retry later, or limit the number of concurrent lock calls.");
+		return failure(mayHaveExecuted, ADVICE);
+	}
+
+	private static BacklogException failure(boolean mayHaveExecuted, String advice) {
+		return new BacklogException(
+				"The database is responding, but cannot keep up with the commands of this instance. " + advice,
+				mayHaveExecuted);
 	}
 
 	/**
@@ -55,7 +62,7 @@ final class Backlog {
 	 */
 	final class Timing {
 
-		private final long deadline;
+		private final long submittedAt;
 
 		private final long timeout;
 
@@ -65,8 +72,8 @@ final class Backlog {
 
 		private long timeInDatabase;
 
-		private Timing(long deadline, long timeout) {
-			this.deadline = deadline;
+		private Timing(long submittedAt, long timeout) {
+			this.submittedAt = submittedAt;
 			this.timeout = timeout;
 		}
 
@@ -75,32 +82,39 @@ final class Backlog {
 			this.inDatabase = true;
 		}
 
-		synchronized void returned(long now) {
-			this.timeInDatabase = timeInDatabase(now);
+		/** Records the end of a batch, which the database has completed or failed. */
+		synchronized void returned(long now, boolean completed) {
+			this.timeInDatabase += now - this.sentAt;
 			this.inDatabase = false;
+			if (completed) {
+				Backlog.this.answeredAt = now;
+				if (isDelayed(now)) {
+					Backlog.this.until = now + this.timeout;
+				}
+			}
 		}
 
-		/** Returns whether the backlog has left too little time to send the command. */
+		/** Returns whether an overload has left too little time to send the command. */
 		boolean isHopeless(long now) {
-			return this.deadline - now < this.timeout / LAST_CHANCE_DIVISOR && wasDelayed(now);
+			return this.submittedAt + this.timeout - now < this.timeout / LAST_CHANCE_DIVISOR && isOverloaded(now);
 		}
 
 		/** Returns the failure to report for the given timeout of the command. */
 		StoreException explain(StoreException timedOut, long now) {
-			if (!wasDelayed(now)) {
+			if (!isOverloaded(now)) {
 				return timedOut;
 			}
-			return (timedOut instanceof BusyPoolException) ? failure(false, SharedPool.ADVICE)
-					: failure(timedOut.mayHaveExecuted());
+			return failure(timedOut.mayHaveExecuted(),
+					(timedOut instanceof BusyPoolException) ? SharedPool.ADVICE : ADVICE);
 		}
 
-		private boolean wasDelayed(long now) {
-			long half = this.timeout / 2;
-			return timeInDatabase(now) < half && this.deadline - Backlog.this.answeredAt < half;
+		private boolean isOverloaded(long now) {
+			return Backlog.this.answeredAt - this.submittedAt > 0 && (isDelayed(now) || exists(now));
 		}
 
-		private synchronized long timeInDatabase(long now) {
-			return this.timeInDatabase + (this.inDatabase ? now - this.sentAt : 0);
+		private synchronized boolean isDelayed(long now) {
+			long waited = (this.inDatabase ? this.sentAt : now) - this.submittedAt - this.timeInDatabase;
+			return waited >= this.timeout / DELAY_DIVISOR;
 		}
 
 	}
