@@ -5,7 +5,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockNotAcquiredException.Reason;
@@ -15,7 +14,6 @@ import io.distributedlock.MultiLease;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.hook.OverloadException;
-import io.distributedlock.hook.StoreActivity;
 import io.distributedlock.policy.LockPolicy;
 import io.distributedlock.policy.OnOutage;
 import io.distributedlock.spi.LockStore;
@@ -55,7 +53,7 @@ class BacklogRulesTests extends VirtualTimeFixture {
 		failAcquisitions(this.faults, BACKLOG);
 		for (Duration wait : List.of(Duration.ZERO, WAIT)) {
 			assertOverload(catchThrowable(() -> this.engine.acquire(kind.of(stock()).withWaitTime(wait))));
-			assertThat(outage()).isNull();
+			assertThat(outage(this.engine)).isNull();
 		}
 	}
 
@@ -125,28 +123,28 @@ class BacklogRulesTests extends VirtualTimeFixture {
 		this.faults.next(CommandKind.ACQUIRE_OR_ENQUEUE, Fault.failBefore(BACKLOG));
 		assertThat(catchThrowable(() -> this.engine.acquire(stock().withWaitTime(WAIT))))
 			.isInstanceOf(LockStoreException.class);
-		assertThat(outage()).isNotNull();
+		assertThat(outage(this.engine)).isNotNull();
 	}
 
 	@Test
 	void probeInTheBacklogStartsNoOutage() {
+		FaultyLockStore store = this.clock.faulty(this.server.connect("jvm-2"));
+		LockEngine probing = engine((builder) -> builder.store(store.store()).probeInterval(WAIT));
 		// A permanent error makes the engine probe the store.
-		this.faults.next(CommandKind.ACQUIRE, Fault.failBefore(StoreFailures.notExecuted("Bad record.", null)));
-		failAcquisitions(this.faults, BACKLOG);
-		catchThrowable(() -> this.engine.acquire(stock().withWaitTime(Duration.ZERO)));
-		advanceUntil(() -> this.faults.count(CommandKind.ACQUIRE) == 2);
-		assertThat(outage()).isNull();
+		store.next(CommandKind.ACQUIRE, Fault.failBefore(StoreFailures.notExecuted("Bad record.", null)));
+		failAcquisitions(store, BACKLOG);
+		catchThrowable(() -> probing.acquire(stock().withWaitTime(Duration.ZERO)));
+		advanceUntil(() -> store.count(CommandKind.ACQUIRE) == 2);
+		assertThat(outage(probing)).isNull();
 	}
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
 	void callerWithoutAnyReplyIsRejectedForOverloadOnlyIfTheStoreHasABacklog(boolean backlog) {
 		FaultyLockStore faulty = this.clock.faulty(this.server.connect("jvm-2"));
-		AtomicBoolean slow = new AtomicBoolean();
-		LockStore store = StoreCapabilities.add(faulty.store(), BackloggedStore.class, slow::get);
+		LockStore store = StoreCapabilities.add(faulty.store(), BackloggedStore.class, () -> backlog);
 		LockEngine busy = engine((builder) -> builder.store(store));
 		Lease previous = busy.acquire(stock());
-		slow.set(backlog);
 		// The request of the next caller has to follow the release.
 		faulty.otherwise((_) -> Fault.delay(Duration.ofMillis(700)));
 		previous.releaseAsync();
@@ -154,9 +152,8 @@ class BacklogRulesTests extends VirtualTimeFixture {
 			.isInstanceOf(backlog ? OverloadException.class : LockStoreException.class);
 	}
 
-	private Duration outage() {
-		StoreActivity activity = gates(this.engine).calls().answers().snapshot("memory");
-		return activity.outage();
+	private static Duration outage(LockEngine engine) {
+		return engine.storeActivity().getFirst().outage();
 	}
 
 	private static void failAcquisitions(FaultyLockStore store, StoreException failure) {

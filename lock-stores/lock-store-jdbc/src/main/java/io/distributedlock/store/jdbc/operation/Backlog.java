@@ -9,7 +9,7 @@ import io.distributedlock.spi.internal.SharedPool;
  * Distinguishes an overload of this instance from an outage (rule D43). A command is
  * <em>delayed</em> if it has spent a tenth of its timeout outside the database, waiting
  * for its turn or for a connection. A timeout is an overload if the database has
- * completed a batch since the command was submitted, and either the command or a recent
+ * answered a batch since the command was submitted, and either the command or a recent
  * batch was delayed. Without a delay, the cause is in the database, such as a locked row.
  * <p>
  * Only the kind of failure depends on these times, and never whether a command may have
@@ -82,11 +82,11 @@ final class Backlog {
 			this.inDatabase = true;
 		}
 
-		/** Records the end of a batch, which the database has completed or failed. */
-		synchronized void returned(long now, boolean completed) {
+		/** Records the end of a batch, and whether it has produced any reply. */
+		synchronized void returned(long now, boolean answered) {
 			this.timeInDatabase += now - this.sentAt;
 			this.inDatabase = false;
-			if (completed) {
+			if (answered) {
 				Backlog.this.answeredAt = now;
 				if (isDelayed(now)) {
 					Backlog.this.until = now + this.timeout;

@@ -65,10 +65,10 @@ class BacklogTests {
 		assertThat(this.command.isHopeless(751)).isTrue();
 	}
 
-	private void other(long submittedAt, long sentAt, long returnedAt, boolean completed) {
+	private void other(long submittedAt, long sentAt, long returnedAt, boolean answered) {
 		Backlog.Timing other = this.backlog.start(submittedAt, submittedAt + TIMEOUT);
 		other.sent(sentAt);
-		other.returned(returnedAt, completed);
+		other.returned(returnedAt, answered);
 	}
 
 }
