@@ -93,7 +93,8 @@ public final class JobRetry {
 	}
 
 	/**
-	 * Repeats an acquisition while the pool is busy, or the store overloaded or unavailable.
+	 * Repeats an acquisition while the pool is busy, or the store overloaded or
+	 * unavailable.
 	 */
 	public <T> T acquire(Supplier<T> acquisition) {
 		return acquire(acquisition, Duration.ZERO);

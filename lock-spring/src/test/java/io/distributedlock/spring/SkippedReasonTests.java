@@ -63,7 +63,8 @@ class SkippedReasonTests {
 	void shedLockSkipsAJobOnlyForContention() {
 		FakeLocks locks = new FakeLocks();
 		DistributedLockProvider provider = new DistributedLockProvider(locks, "jobs");
-		LockConfiguration job = new LockConfiguration(Instant.now(), "job", Duration.ofMinutes(1), Duration.ofMillis(2));
+		LockConfiguration job = new LockConfiguration(Instant.now(), "job", Duration.ofMinutes(1),
+				Duration.ofMillis(2));
 		locks.failWith(new LockNotAcquiredException(LockKey.of("job"), Reason.BUSY, Duration.ZERO, ""));
 		assertThat(provider.lock(job)).isEmpty();
 		locks.failWith(new OverloadException(LockKey.of("job"), "", false));

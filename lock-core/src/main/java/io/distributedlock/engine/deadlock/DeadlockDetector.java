@@ -102,8 +102,8 @@ import org.slf4j.LoggerFactory;
  * {@linkplain StoredLockCache what the store says} of the lock, and the more waits are
  * listed, the more seldom each of them is probed again: all together
  * {@value #PROBES_AGAIN} times per second. Only the first probe, which finds nearly all
- * cycles, is never put off. Waits that are {@linkplain LongWait#isInKeyOrder in key order}
- * share a small number of probes, because every cycle also has a wait that is not.
+ * cycles, is never put off. Waits that are {@linkplain LongWait#isInKeyOrder in key
+ * order} share a small number of probes, because every cycle also has a wait that is not.
  */
 public final class DeadlockDetector {
 

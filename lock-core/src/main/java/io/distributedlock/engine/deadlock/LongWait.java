@@ -97,8 +97,8 @@ public final class LongWait {
 
 	/**
 	 * Returns whether the caller holds only keys that precede the one it waits for, as in
-	 * {@code lockAll}. Such waits alone cannot form a cycle, because the keys would have to
-	 * increase all the way around it.
+	 * {@code lockAll}. Such waits alone cannot form a cycle, because the keys would have
+	 * to increase all the way around it.
 	 */
 	boolean isInKeyOrder() {
 		return held().stream().allMatch((lease) -> lease.gate().key().id().compareTo(keyId()) < 0);

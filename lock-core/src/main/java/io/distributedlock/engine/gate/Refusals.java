@@ -127,8 +127,10 @@ public final class Refusals {
 	/** The store has not answered in all the time that the caller had. */
 	static LockException neverAnswered(StoreCalls store, LockKey key) {
 		if (store.hasBacklog()) {
-			return new OverloadException(key, "the store '" + store.name()
-					+ "' was busy with earlier commands of this instance. Retry later, or increase waitTime", true);
+			return new OverloadException(key,
+					"the store '" + store.name()
+							+ "' was busy with earlier commands of this instance. Retry later, or increase waitTime",
+					true);
 		}
 		return storeFailed(store, key, StoreFailures.outcomeUnknownRetryable("The store '" + store.name()
 				+ "' did not respond in time. Check that it is reachable and not overloaded.", null));

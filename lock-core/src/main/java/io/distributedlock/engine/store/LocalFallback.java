@@ -73,7 +73,8 @@ public final class LocalFallback {
 	 * Asks the store for a lock, unless it is known to be out.
 	 * @param question asks it
 	 * @return what it answers, or {@link #LOCAL}; exceptionally only if the store has
-	 * paused or is overloaded, or if one of its startup checks has found a configuration error
+	 * paused or is overloaded, or if one of its startup checks has found a configuration
+	 * error
 	 */
 	public CompletionStage<AcquireReply> acquire(AcquireCommand command,
 			Supplier<CompletionStage<AcquireReply>> question) {

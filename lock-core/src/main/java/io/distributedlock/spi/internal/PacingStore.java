@@ -10,8 +10,8 @@ import io.distributedlock.spi.AttemptId;
 public interface PacingStore {
 
 	/**
-	 * Returns the nanoseconds by which the latest command of an attempt has made its queue
-	 * entry outlive the usual ttl. The next re-check can be that much later.
+	 * Returns the nanoseconds by which the latest command of an attempt has made its
+	 * queue entry outlive the usual ttl. The next re-check can be that much later.
 	 */
 	long extraEntryNanos(AttemptId attempt);
 

@@ -78,7 +78,8 @@ class BacklogRulesTests extends VirtualTimeFixture {
 
 	@Test
 	void callerOfSeveralLocksRetriesUntilItsWaitTimeEnds() {
-		List<LockRequest> cart = List.of(LockRequest.of("a").withWaitTime(WAIT), LockRequest.of("b").withWaitTime(WAIT));
+		List<LockRequest> cart = List.of(LockRequest.of("a").withWaitTime(WAIT),
+				LockRequest.of("b").withWaitTime(WAIT));
 		this.faults.next(CommandKind.ACQUIRE, Fault.failBefore(BACKLOG));
 		try (MultiLease all = this.engine.acquireAll(cart)) {
 			assertThat(all.leases()).hasSize(2);

@@ -47,7 +47,8 @@ class OverloadedDatabaseTests {
 		AttemptId holder = AttemptId.random();
 		this.fixture.acquire(key, holder);
 		// Each batch of 64 takes 100 ms, so the commands would need 8 s.
-		this.beforeCommit = () -> new CompletableFuture<Boolean>().completeOnTimeout(true, 100, TimeUnit.MILLISECONDS).join();
+		this.beforeCommit = () -> new CompletableFuture<Boolean>().completeOnTimeout(true, 100, TimeUnit.MILLISECONDS)
+			.join();
 		List<CompletableFuture<AcquireReply>> flood = flood(Duration.ofSeconds(3));
 		assertThat(this.fixture.renew(key, holder)).isEqualTo(RenewReply.RENEWED);
 		assertThat(this.fixture.release(key, holder)).isInstanceOf(ReleaseReply.Released.class);

@@ -8,9 +8,9 @@ import io.distributedlock.spi.internal.SharedPool;
 /**
  * Distinguishes an overload of this instance from an outage (rule D43). A command is
  * <em>delayed</em> if it has spent a tenth of its timeout outside the database, waiting
- * for its turn or for a connection. A timeout is an overload if the database has
- * answered a batch since the command was submitted, and either the command or a recent
- * batch was delayed. Without a delay, the cause is in the database, such as a locked row.
+ * for its turn or for a connection. A timeout is an overload if the database has answered
+ * a batch since the command was submitted, and either the command or a recent batch was
+ * delayed. Without a delay, the cause is in the database, such as a locked row.
  * <p>
  * Only the kind of failure depends on these times, and never whether a command may have
  * been executed. A race between workers can therefore do no harm. All times are in
