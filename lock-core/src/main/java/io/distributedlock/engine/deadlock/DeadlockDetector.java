@@ -102,7 +102,8 @@ import org.slf4j.LoggerFactory;
  * {@linkplain StoredLockCache what the store says} of the lock, and the more waits are
  * listed, the more seldom each of them is probed again: all together
  * {@value #PROBES_AGAIN} times per second. Only the first probe, which finds nearly all
- * cycles, is never put off.
+ * cycles, is never put off. Waits that are {@linkplain LongWait#isInKeyOrder in key
+ * order} share a small number of probes, because every cycle also has a wait that is not.
  */
 public final class DeadlockDetector {
 
@@ -119,6 +120,9 @@ public final class DeadlockDetector {
 	private static final long LAST_PAUSE = 2_000_000_000;
 
 	private static final int PROBES_AGAIN = 200;
+
+	/** How many probes per second start at waits that are in the order of their keys. */
+	private static final int PROBES_IN_KEY_ORDER = 10;
 
 	/** How much longer the pauses of all are for each wait that is listed. */
 	private static final long PAUSE_PER_WAIT = 1_000_000_000 / PROBES_AGAIN;
@@ -144,6 +148,8 @@ public final class DeadlockDetector {
 
 	private final RateLimit incoming;
 
+	private final RateLimit inKeyOrder;
+
 	private final AtomicLong ignored = new AtomicLong();
 
 	/**
@@ -155,6 +161,7 @@ public final class DeadlockDetector {
 		this.threshold = context.options().deadlockThreshold();
 		this.outgoing = new RateLimit(context.clock(), RATE);
 		this.incoming = new RateLimit(context.clock(), RATE);
+		this.inKeyOrder = new RateLimit(context.clock(), PROBES_IN_KEY_ORDER);
 	}
 
 	/** Receives the messages of a store, if it has any. */
@@ -271,7 +278,7 @@ public final class DeadlockDetector {
 		// An owner that several tasks share may hold more than before.
 		if (this.waits.list(wait)) {
 			expectMessages();
-			if (wait.isBlocked()) {
+			if (wait.isBlocked() && (!wait.isInKeyOrder() || this.inKeyOrder.admits())) {
 				search(wait, List.of(wait.step("", 0)), new HashSet<>(Set.of(wait.id)));
 			}
 		}
