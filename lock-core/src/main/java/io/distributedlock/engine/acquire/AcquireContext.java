@@ -18,6 +18,7 @@ import io.distributedlock.engine.stats.HotKeys;
 import io.distributedlock.engine.stats.Listeners;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.engine.time.Timers;
+import io.distributedlock.hook.OverloadException;
 import io.distributedlock.job.Markers;
 
 /**
@@ -115,6 +116,9 @@ public final class AcquireContext {
 
 	/** Tells whether a caller did not get a lock because others have it. */
 	public static boolean isContention(Throwable failure) {
+		if (failure instanceof OverloadException) {
+			return false;
+		}
 		return failure instanceof LockNotAcquiredException refused && (refused.reason() == Reason.BUSY
 				|| refused.reason() == Reason.TIMED_OUT || refused.reason() == Reason.PREDICTED_TIMEOUT);
 	}

@@ -35,6 +35,9 @@ final class PermitTurns {
 
 	private int samples;
 
+	/** When a permit was last released while a caller was waiting. */
+	private long releasedAt = Long.MIN_VALUE;
+
 	/** How long the latest entry has been in the store's queue. */
 	private long queueTime;
 
@@ -68,6 +71,11 @@ final class PermitTurns {
 		this.queueTime = grant.turnStart - seat.queuedAt;
 		this.queueEmpty = !seat.attempt.refused;
 		this.probes = (this.queueEmpty && latency < QUICK_REPLY) ? Math.min(this.probes + 1, AskSchedule.PLACES) : 0;
+		if (this.queueEmpty && latency >= QUICK_REPLY && this.releasedAt < seat.queuedAt) {
+			// Permits are free, and no handoff has served a caller in a whole round trip.
+			this.usage = 1;
+			this.samples = 0;
+		}
 		grant.slice = this.rules.permitSlice(latency, this.queueTime, seat.waiter.profile.waitTime());
 	}
 
@@ -81,6 +89,7 @@ final class PermitTurns {
 		Grant grant = ended.grant;
 		boolean suits = next.profile.permits() == held.waiter.profile.permits()
 				&& this.rules.suitsPermit(ended, next.profile, now);
+		this.releasedAt = now;
 		long heldFor = now - ended.startedAt;
 		double used = (suits && heldFor < grant.slice) ? (double) heldFor / grant.slice : 1;
 		this.samples = Math.min(this.samples + 1, AVERAGED_HOLDS);

@@ -26,7 +26,8 @@ final class FuturePropagation {
 
 	private static final String ACTION = "Declare a TaskDecorator bean named " + MethodThreads.DECORATOR_BEAN
 			+ " that copies these values. The library copies Spring Security's context, and applies the other"
-			+ " TaskDecorator beans too. For a ThreadLocal<String> TENANT, write: " + Propagation.DECORATOR
+			+ " TaskDecorator beans too. Keep those beans, because @Async methods do not use this one."
+			+ " For a ThreadLocal<String> TENANT, write: " + Propagation.DECORATOR
 			+ " If there is nothing else to copy, write: @Bean(defaultCandidate = false) TaskDecorator "
 			+ MethodThreads.DECORATOR_BEAN + "() { return (task) -> task; }";
 

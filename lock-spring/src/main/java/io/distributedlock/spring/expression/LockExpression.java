@@ -16,6 +16,8 @@ import org.springframework.expression.spel.SpelNode;
  */
 public final class LockExpression {
 
+	private static final String HAS_VALUE = "!T(org.springframework.util.ObjectUtils).isEmpty(%s)";
+
 	private final String text;
 
 	private final ExpressionSite site;
@@ -87,8 +89,8 @@ public final class LockExpression {
 				.requireForCall(() -> "The key has no value, because " + String.join(" and ", missing)
 						+ ((missing.size() > 1) ? " are" : " is")
 						+ " null or empty. With keepFor, the call would be a duplicate of unrelated calls."
-						+ " Pass a value. To run such calls without the lock, set condition = \"!T(org.springframework.util.ObjectUtils).isEmpty("
-						+ missing.getFirst() + ")\".");
+						+ " Pass a value. To run such calls without the lock, set condition = \""
+						+ String.join(" or ", missing.stream().map(HAS_VALUE::formatted).toList()) + "\".");
 		}
 	}
 

@@ -25,7 +25,7 @@ final class RequestValues {
 	private static final Pattern ARGUMENT = Pattern.compile("(?s)(#(?!root\\b|this\\b)|(#root\\.)?args\\b).*");
 
 	private static final Pattern OTHER_CODE = Pattern
-		.compile("(?s)(@|(#root\\.)?target\\b|T\\((?!(java\\.lang\\.)?String\\)|java\\.util\\.Objects\\))).*\\)");
+		.compile("(?s)(@|(#root\\.)?target\\b).*|T\\((?!(java\\.lang\\.)?String\\)|java\\.util\\.Objects\\)).*\\)");
 
 	private final List<SpelNode> paths = new ArrayList<>();
 

@@ -8,7 +8,6 @@ import java.util.Optional;
 import io.distributedlock.Lease;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockLostException;
-import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
@@ -85,21 +84,8 @@ public final class DistributedLockProvider implements ExtensibleLockProvider, Be
 		LockRequest request = request(configuration, LockOwner.create("shedlock"));
 		LockRequest attempt = isForTask() ? request.asWork() : request;
 		return new JobRetry(List.of(attempt), Duration.ZERO, () -> JobLifecycle.isStopped(this.beanFactory))
-			.acquire(() -> acquireUnlessHeld(attempt))
+			.acquire(() -> this.locks.tryAcquire(attempt))
 			.map((lease) -> new LeaseLock(this, configuration, lease));
-	}
-
-	// An empty result of tryAcquire could also mean an overload, with the lock free.
-	private Optional<Lease> acquireUnlessHeld(LockRequest request) {
-		try {
-			return Optional.of(this.locks.acquire(request));
-		}
-		catch (LockNotAcquiredException ex) {
-			if (JobRetry.isContention(ex)) {
-				return Optional.empty();
-			}
-			throw ex;
-		}
 	}
 
 	/**

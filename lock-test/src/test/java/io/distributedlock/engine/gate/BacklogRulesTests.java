@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockNotAcquiredException.Reason;
+import io.distributedlock.LockOutcome;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.MultiLease;
@@ -88,6 +89,16 @@ class BacklogRulesTests extends VirtualTimeFixture {
 		assertOverload(catchThrowable(() -> this.engine.acquireAll(cart)));
 		assertOverload(catchThrowable(
 				() -> this.engine.acquireAll(cart.stream().map((each) -> each.withWaitTime(Duration.ZERO)).toList())));
+	}
+
+	@Test
+	void freeLockDoesNotAppearToBeHeld() {
+		failAcquisitions(this.faults, BACKLOG);
+		LockRequest request = stock().withWaitTime(Duration.ZERO);
+		assertOverload(catchThrowable(() -> this.engine.tryAcquire(request)));
+		assertOverload(catchThrowable(() -> this.engine.asLock(request).tryLock()));
+		assertThat(this.engine.tryAcquireEach(List.of(request))).singleElement()
+			.isInstanceOfSatisfying(LockOutcome.Failed.class, (failed) -> assertOverload(failed.cause().getCause()));
 	}
 
 	@Test

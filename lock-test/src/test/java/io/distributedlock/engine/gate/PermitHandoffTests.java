@@ -102,6 +102,27 @@ class PermitHandoffTests extends VirtualTimeFixture {
 	}
 
 	@Test
+	void slowCallsAfterQuickOnesReceiveTheFreePermitsOfADistantStore() {
+		this.faults.otherwise((_) -> Fault.delay(Duration.ofMillis(20)));
+		LockRequest request = stock().withPermits(100).withWaitTime(Duration.ofMillis(500));
+		CompletableFuture<Lease> longCall = this.engine.acquireAsync(request);
+		for (int round = 0; round < 9; round++) {
+			List<CompletableFuture<?>> quick = Stream.generate(() -> this.engine.acquireAsync(request))
+				.limit(30)
+				.<CompletableFuture<?>>map((caller) -> caller.thenCompose(Lease::releaseAsync))
+				.toList();
+			advanceUntil(() -> quick.stream().allMatch(CompletableFuture::isDone));
+		}
+		this.clock.sleep(Duration.ofMillis(500));
+		List<CompletableFuture<Lease>> slow = Stream.generate(() -> this.engine.acquireAsync(request))
+			.limit(80)
+			.toList();
+		advanceUntil(() -> slow.stream().allMatch(CompletableFuture::isDone));
+		assertThat(slow).noneMatch(CompletableFuture::isCompletedExceptionally);
+		assertThat(longCall.join().isHeld()).isTrue();
+	}
+
+	@Test
 	void fairSemaphoreGivesEachCallerAnEntryAndAHigherToken() {
 		arrive(PERMIT.withFair(true), 12);
 		steps(PERMIT.withFair(true), 40);
