@@ -1,6 +1,7 @@
 package io.distributedlock.spring.audit;
 
 import java.lang.reflect.Method;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -23,10 +24,7 @@ final class EarlyProxies {
 
 	/** The annotations of listeners that {@link #MESSAGE_MAPPING} does not identify. */
 	private static final Set<String> OTHER_LISTENERS = Set.of("org.springframework.kafka.annotation.DltHandler",
-			"org.springframework.integration.annotation.InboundChannelAdapter",
-			"io.awspring.cloud.sqs.annotation.SqsListener", "io.awspring.cloud.sqs.annotation.SqsHandler",
-			"com.azure.spring.messaging.servicebus.implementation.core.annotation.ServiceBusListener",
-			"com.azure.spring.messaging.eventhubs.implementation.core.annotation.EventHubsListener");
+			"org.springframework.integration.annotation.InboundChannelAdapter", "io.awspring.cloud.sqs.annotation.SqsHandler");
 
 	private EarlyProxies() {
 	}
@@ -44,7 +42,7 @@ final class EarlyProxies {
 	private static boolean isMessageListener(Method method) {
 		return MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY)
 			.stream()
-			.anyMatch(EarlyProxies::registersListener);
+			.anyMatch((annotation) -> registersListener(annotation) || isListenerOfALibrary(annotation, method));
 	}
 
 	// Only a library's annotation reveals how the method is called. That of an
@@ -61,6 +59,14 @@ final class EarlyProxies {
 		// Spring marks its annotations for JMS, Kafka, RabbitMQ, Pulsar and Redis.
 		return name.startsWith("org.springframework.")
 				&& MergedAnnotations.from(annotation.getType()).isDirectlyPresent(MESSAGE_MAPPING);
+	}
+
+	// Other libraries, such as those for SQS and Azure, follow this naming convention.
+	private static boolean isListenerOfALibrary(MergedAnnotation<?> annotation, Method method) {
+		Class<?> type = annotation.getType();
+		return type.getName().endsWith("Listener") && !type.getName().startsWith("org.springframework.")
+				&& !Objects.equals(type.getProtectionDomain().getCodeSource(),
+						method.getDeclaringClass().getProtectionDomain().getCodeSource());
 	}
 
 	private static Finding finding(String beanName, LockOperation operation) {

@@ -7,6 +7,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 import io.distributedlock.LockContext;
 import io.distributedlock.spring.DistributedLock;
+import io.distributedlock.testsupport.QueueListener;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,7 +40,7 @@ class ListenerCycleTests {
 
 	@ParameterizedTest
 	@ValueSource(classes = { Direct.class, Repeated.class, Composed.class, AlsoForEvents.class, Polled.class,
-			Activator.class })
+			Activator.class, OfALibrary.class })
 	void listenerIsRejected(Class<?> listener) {
 		this.runner.withBean(listener)
 			.run((context) -> assertThat(AuditedApplications.errors(context)).contains("circular reference",
@@ -112,6 +113,15 @@ class ListenerCycleTests {
 	static class Direct extends InACycle {
 
 		@RedisListener("orders")
+		@DistributedLock(name = "orders")
+		public void onMessage(String message) {
+		}
+
+	}
+
+	static class OfALibrary extends InACycle {
+
+		@QueueListener
 		@DistributedLock(name = "orders")
 		public void onMessage(String message) {
 		}
