@@ -121,7 +121,8 @@ class MissedRestartDrill {
 				loseLocks(shard, failover);
 				eventually(() -> sell(product));
 			}, Thread.ofPlatform()::start);
-			// Both sleeps are the absence. A holder that is cut off begins its commit in it.
+			// Both sleeps are the absence. A holder that is cut off begins its commit in
+			// it.
 			Thread.sleep(Duration.ofNanos(returnAt - System.nanoTime()).minusMillis(500));
 			this.holder.pay();
 			Thread.sleep(500);
@@ -150,7 +151,9 @@ class MissedRestartDrill {
 				.filter((index) -> !primary(index).command("KEYS", "*stock:" + product).isEmpty())
 				.findFirst()
 				.orElseThrow();
-			replicas.stream().filter((replica) -> !this.redis.shard(shard).contains(replica)).forEach(this.redis::resume);
+			replicas.stream()
+				.filter((replica) -> !this.redis.shard(shard).contains(replica))
+				.forEach(this.redis::resume);
 			return shard;
 		}
 

@@ -77,7 +77,8 @@ public final class CommitConfirmations {
 
 	private CompletableFuture<Long> visit(int bucket, long now) {
 		Visit next = new Visit(this.commands.visitAllSlots(bucket, now + this.timeout), now);
-		Visit current = this.visits.merge(this.primaries.representative(bucket), next, (last, _) -> last.canBeShared(now) ? last : next);
+		Visit current = this.visits.merge(this.primaries.representative(bucket), next,
+				(last, _) -> last.canBeShared(now) ? last : next);
 		if (current == next) {
 			this.dispatcher.sendAlone(next.operation());
 		}
