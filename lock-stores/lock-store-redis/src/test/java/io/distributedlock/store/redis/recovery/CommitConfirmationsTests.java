@@ -212,11 +212,14 @@ class CommitConfirmationsTests extends KeeperFixture {
 			held.forEach((record) -> confirmations.request(record.attempt, before));
 			ScriptCall visit = this.transport.take();
 			assertThat(this.transport.hasCalls()).isFalse();
+			assertThat(visit.keys()).first().asString().endsWith(":mark");
 			visit.reply("!" + TIME + ",0," + node + ",0,\nY" + slots);
 			AttemptId last = held.getLast().attempt;
 			assertThat(confirmations.isConfirmed(last, before + VALIDITY - 1)).isEqualTo(confirmed);
 			assertThat(confirmations.isConfirmed(last, System.nanoTime() + VALIDITY)).isFalse();
 			assertThat(this.transport.hasCalls()).as("writes").isEqualTo(!confirmed);
+			cluster.reported(7, new ServerReport(TIME, 0, "other", 0, "", ""), now, now);
+			assertThat(List.of(6, 7)).map(cluster::representative).containsExactly(0, 7);
 		}
 	}
 
