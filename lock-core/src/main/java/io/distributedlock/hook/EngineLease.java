@@ -47,7 +47,9 @@ public interface EngineLease {
 	 */
 	CompletableFuture<?> storePeriods(List<EngineLease> leases);
 
-	/** Records that a commit has passed its checks, so a stored period outlasts a loss. */
+	/**
+	 * Records that a commit has passed its checks, so a stored period outlasts a loss.
+	 */
 	void beginCommit();
 
 	/** Returns whether transactions can occupy all connections that the store may use. */

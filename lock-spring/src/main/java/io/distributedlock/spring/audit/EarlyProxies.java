@@ -24,7 +24,8 @@ final class EarlyProxies {
 
 	/** The annotations of listeners that {@link #MESSAGE_MAPPING} does not identify. */
 	private static final Set<String> OTHER_LISTENERS = Set.of("org.springframework.kafka.annotation.DltHandler",
-			"org.springframework.integration.annotation.InboundChannelAdapter", "io.awspring.cloud.sqs.annotation.SqsHandler");
+			"org.springframework.integration.annotation.InboundChannelAdapter",
+			"io.awspring.cloud.sqs.annotation.SqsHandler");
 
 	private EarlyProxies() {
 	}

@@ -52,7 +52,9 @@ public final class Connections {
 		};
 	}
 
-	/** Returns whether other code runs when a single data source provides a connection. */
+	/**
+	 * Returns whether other code runs when a single data source provides a connection.
+	 */
 	public static boolean isIntercepted(@Nullable DataSource dataSource) {
 		if (dataSource == null || AopUtils.isAopProxy(dataSource)) {
 			return dataSource != null;

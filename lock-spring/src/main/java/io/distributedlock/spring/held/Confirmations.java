@@ -31,7 +31,9 @@ public final class Confirmations {
 		}
 	}
 
-	/** Records that a commit follows, which keeps the keys even if their leases expire. */
+	/**
+	 * Records that a commit follows, which keeps the keys even if their leases expire.
+	 */
 	public static void beginCommit(List<? extends Lease> leases) {
 		for (Lease lease : leases) {
 			if (lease instanceof EngineLease kept) {
