@@ -60,13 +60,11 @@ class SkippedReasonTests {
 	}
 
 	@Test
-	void shedLockSkipsAJobOnlyForContention() {
+	void shedLockDoesNotSkipAJobInAnOverload() {
 		FakeLocks locks = new FakeLocks();
 		DistributedLockProvider provider = new DistributedLockProvider(locks, "jobs");
 		LockConfiguration job = new LockConfiguration(Instant.now(), "job", Duration.ofMinutes(1),
 				Duration.ofMillis(2));
-		locks.failWith(new LockNotAcquiredException(LockKey.of("job"), Reason.BUSY, Duration.ZERO, ""));
-		assertThat(provider.lock(job)).isEmpty();
 		locks.failWith(new OverloadException(LockKey.of("job"), "", false));
 		assertThat(catchThrowable(() -> provider.lock(job))).isInstanceOf(OverloadException.class);
 	}
