@@ -42,11 +42,18 @@ public record Finding(String location, String problem, String action, Kind kind,
 	}
 
 	/**
-	 * A probable mistake in an annotation, a definite one, or one in the setup.
+	 * Where the mistake is, and whether it fails startup.
 	 */
 	public enum Kind {
 
-		WARNING, ANNOTATION, SETUP
+		/** A probable mistake in an annotation. */
+		WARNING,
+
+		/** A definite mistake in an annotation. */
+		ANNOTATION,
+
+		/** A mistake in the setup. */
+		SETUP
 
 	}
 

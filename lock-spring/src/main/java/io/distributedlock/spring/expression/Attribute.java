@@ -5,7 +5,14 @@ package io.distributedlock.spring.expression;
  */
 public enum Attribute {
 
-	KEY("key"), LOCK_ALL("lockAll"), CONDITION("condition");
+	/** The parts of one key. */
+	KEY("key"),
+
+	/** A collection of keys. */
+	LOCK_ALL("lockAll"),
+
+	/** Whether a call is locked. */
+	CONDITION("condition");
 
 	private final String name;
 

@@ -112,7 +112,14 @@ public final class ExpressionText {
 
 	public enum Kind {
 
-		TEXT, PLACEHOLDER, EXPRESSION
+		/** Literal text. */
+		TEXT,
+
+		/** A property placeholder. */
+		PLACEHOLDER,
+
+		/** An embedded expression. */
+		EXPRESSION
 
 	}
 

@@ -9,10 +9,13 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("serial")
 public final class InvalidExpression extends AnnotationProblem {
 
+	/** Where the expression is declared. */
 	public final transient ExpressionSite site;
 
+	/** The attribute that contains the expression. */
 	public final Attribute attribute;
 
+	/** The expression as it was written. */
 	public final String text;
 
 	/** The expression with # before its parameters, if that is all that it lacks. */

@@ -27,6 +27,7 @@ import org.springframework.util.ClassUtils;
  */
 public final class Sums {
 
+	/** The end of the message for such a key. */
 	public static final String PROBLEM = "adds two numbers, so 1 and 2 would have the same lock as 2 and 1.";
 
 	private static final Set<String> PRINTING = Set.of("valueOf", "toString", "format", "formatted", "concat",
