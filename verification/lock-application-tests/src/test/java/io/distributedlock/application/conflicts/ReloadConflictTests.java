@@ -402,7 +402,7 @@ class ReloadConflictTests {
 		assertThat(stored("SELECT stock FROM c_product WHERE id = 1")).containsExactly("45");
 		assertThat(cart.items).hasSize(1);
 		assertThat(find(Product.class).ordered).isEqualTo(3);
-		assertConflict("fetch join", () -> find(Cart.class));
+		assertConflict("@PostLoad", this.entities::flush);
 	}
 
 	private String lastQuery(Runnable request) {
