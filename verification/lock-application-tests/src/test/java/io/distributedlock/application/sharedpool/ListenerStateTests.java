@@ -32,8 +32,9 @@ class ListenerStateTests {
 
 	@BeforeAll
 	void start() {
-		this.application = new PoolApplication("distributed-lock.store=redis", "distributed-lock.jdbc.enabled=false",
-				"spring.datasource.hikari.maximum-pool-size=" + CONNECTIONS, "spring.datasource.hikari.schema=public");
+		this.application = PoolApplication.unwatched("distributed-lock.store=redis",
+				"distributed-lock.jdbc.enabled=false", "spring.datasource.hikari.maximum-pool-size=" + CONNECTIONS,
+				"spring.datasource.hikari.schema=public");
 	}
 
 	@AfterAll

@@ -84,7 +84,11 @@ final class PoolApplication implements AutoCloseable {
 	private final List<Connection> occupied = new ArrayList<>();
 
 	PoolApplication(String... properties) {
-		this.context = new SpringApplicationBuilder(Beans.class, ReturnedConnections.class).web(WebApplicationType.NONE)
+		this(List.of(Beans.class, ReturnedConnections.class), properties);
+	}
+
+	private PoolApplication(List<Class<?>> sources, String... properties) {
+		this.context = new SpringApplicationBuilder(sources.toArray(Class<?>[]::new)).web(WebApplicationType.NONE)
 			.properties("spring.jpa.hibernate.ddl-auto=create-drop", "distributed-lock.cache.enabled=true",
 					"distributed-lock.command-timeout=3s", "distributed-lock.ttl=30s", "distributed-lock.wait-time=10s",
 					"distributed-lock.store=jdbc", "management.endpoints.web.exposure.include=locks")
@@ -103,6 +107,11 @@ final class PoolApplication implements AutoCloseable {
 			}
 			this.jdbc.update("INSERT INTO pool_article_labels (pool_article_id, labels) VALUES (0, 'new')");
 		});
+	}
+
+	/** Starts an application whose pool is not intercepted. */
+	static PoolApplication unwatched(String... properties) {
+		return new PoolApplication(List.of(Beans.class), properties);
 	}
 
 	void openInView(Runnable work) {
@@ -169,9 +178,9 @@ final class PoolApplication implements AutoCloseable {
 	@Override
 	public void close() {
 		vacate();
-		ReturnedConnections returned = this.context.getBean(ReturnedConnections.class);
+		List<ReturnedConnections> watches = this.context.getBeanProvider(ReturnedConnections.class).stream().toList();
 		this.context.close();
-		assertThat(returned.takeUses()).isEmpty();
+		watches.forEach((returned) -> assertThat(returned.takeUses()).isEmpty());
 	}
 
 	static class Service {
