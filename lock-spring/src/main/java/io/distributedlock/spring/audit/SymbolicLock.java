@@ -88,9 +88,8 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	}
 
 	private List<String> condition() {
-		return Stream.ofNullable(this.operation.condition())
-			.map((condition) -> rewrite(condition.analysis().source()))
-			.toList();
+		LockExpression condition = this.operation.condition();
+		return (condition != null) ? List.of(rewrite(condition.analysis().source())) : List.of();
 	}
 
 	private List<Key> keys() {
