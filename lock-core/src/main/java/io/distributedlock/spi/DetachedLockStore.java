@@ -31,4 +31,14 @@ public interface DetachedLockStore extends LockStore {
 	default void detach(AttemptId holder) {
 	}
 
+	/**
+	 * Releases a detached lock, which any client may have acquired. Its attempt never
+	 * acquires a lock again.
+	 * @param command the release
+	 * @return the same reply as {@link #release}
+	 */
+	default CompletionStage<ReleaseReply> releaseDetached(ReleaseCommand command) {
+		return release(command);
+	}
+
 }

@@ -15,6 +15,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -75,6 +76,7 @@ import io.distributedlock.store.redis.operation.ShareReleaseOperation;
 import io.distributedlock.store.redis.operation.StoreContext;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.RedisErrors;
+import io.distributedlock.store.redis.recovery.Deletion;
 import io.distributedlock.store.redis.recovery.KeeperSignals;
 import io.distributedlock.store.redis.recovery.RecordKeeper;
 import io.distributedlock.store.redis.replica.ReplicaRule;
@@ -333,8 +335,8 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 	@Override
 	public CompletionStage<Boolean> forceRelease(LockKey key, long token, Duration timeout) {
 		long deadline = deadline(timeout);
-		Supplier<CompletionStage<Boolean>> release = () -> send(
-				(context) -> new ForceReleaseOperation(context, key, token, deadline));
+		Supplier<CompletionStage<Boolean>> release = () -> delete(new Deletion.ForcedRelease(key, token),
+				(context) -> new ForceReleaseOperation(context, key, token, deadline), Boolean::booleanValue);
 		StoreConnection connection = this.connector.connection();
 		if (connection == null || !connection.primaries().areIdentifiable()) {
 			return release.get();
@@ -349,6 +351,13 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 	@Override
 	public void detach(AttemptId holder) {
 		withKeeper((keeper) -> keeper.detach(holder));
+	}
+
+	@Override
+	public CompletionStage<ReleaseReply> releaseDetached(ReleaseCommand command) {
+		// During a pause, a missing record may still be restored.
+		return delete(new Deletion.Release(command.key(), command.attempt()),
+				(context) -> new ReleaseOperation(context, command, deadline(command.timeout())), (reply) -> true);
 	}
 
 	@Override
@@ -378,7 +387,23 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 	@Override
 	public CompletionStage<Boolean> clearKeptKey(LockKey key, String period, Duration timeout) {
-		return send((context) -> new ClearKeptKeyOperation(context, key, period, deadline(timeout)));
+		return delete(new Deletion.Clearing(key, period),
+				(context) -> new ClearKeptKeyOperation(context, key, period, deadline(timeout)), Boolean::booleanValue);
+	}
+
+	/**
+	 * Sends a deletion, and remembers it for a new primary.
+	 * @param remembered selects the results after which the record must not return
+	 */
+	private <R> CompletionStage<R> delete(Deletion deletion, Function<StoreContext, Operation<R>> operation,
+			Predicate<R> remembered) {
+		long sentAt = System.nanoTime();
+		return sendLease(operation).thenApply((result) -> {
+			if (remembered.test(result)) {
+				withKeeper((keeper) -> keeper.deletions().add(deletion, sentAt));
+			}
+			return result;
+		});
 	}
 
 	/**

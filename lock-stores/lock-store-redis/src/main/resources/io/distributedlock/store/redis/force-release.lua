@@ -1,6 +1,6 @@
 -- Ends the grant that has a given token, tells its holder, and passes the lock on.
 -- KEYS: record, queue, entries
--- ARGV: reservation, prefix of channels, where the id begins in a record key, token
+-- ARGV: reservation, prefix of channels, where the id begins in a record key, token, and optionally 'exclusive'
 local function end_shares(letter, token)
   local id_offset, found = tonumber(ARGV[3]), false
   local holders, owners = shares_of(KEYS[1], id_offset)
@@ -30,7 +30,7 @@ local function force_release()
   local failure = unusable(record)
   if failure then return failure end
   local token = tonumber(ARGV[4])
-  if sub(record, 2, 2) == 's' then return end_shares(sub(record, 3, 3), token) end
+  if sub(record, 2, 2) == 's' and not ARGV[5] then return end_shares(sub(record, 3, 3), token) end
   if not string.find(record, '^1[hw]') or token < tonumber(sub(record, 25, 40))
       or token > tonumber(sub(record, 41, 56)) then
     return 'N'

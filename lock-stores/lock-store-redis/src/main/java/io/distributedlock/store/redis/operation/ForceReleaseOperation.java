@@ -15,9 +15,24 @@ public final class ForceReleaseOperation extends StoreOperation<Boolean> {
 
 	private final long token;
 
+	private final boolean exclusiveOnly;
+
 	public ForceReleaseOperation(StoreContext context, LockKey key, long token, long deadline) {
+		this(context, key, token, false, deadline);
+	}
+
+	private ForceReleaseOperation(StoreContext context, LockKey key, long token, boolean exclusiveOnly, long deadline) {
 		super(context, LockScript.FORCE_RELEASE, key, deadline);
 		this.token = token;
+		this.exclusiveOnly = exclusiveOnly;
+	}
+
+	/**
+	 * Repeats a forced release. It applies only to an exclusive lock, because later
+	 * readers can have the same token.
+	 */
+	static ForceReleaseOperation repeat(StoreContext context, LockKey key, long token, long deadline) {
+		return new ForceReleaseOperation(context, key, token, true, deadline);
 	}
 
 	@Override
@@ -25,6 +40,9 @@ public final class ForceReleaseOperation extends StoreOperation<Boolean> {
 		context().addPassing(bucket(), arguments);
 		context().addKeys(id(), keys);
 		arguments.add(Ascii.bytes(this.token));
+		if (this.exclusiveOnly) {
+			arguments.add(Ascii.bytes("exclusive"));
+		}
 	}
 
 	/**

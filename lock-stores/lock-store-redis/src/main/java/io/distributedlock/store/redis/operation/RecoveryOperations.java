@@ -1,7 +1,10 @@
 package io.distributedlock.store.redis.operation;
 
+import io.distributedlock.LockKey;
+import io.distributedlock.spi.AttemptId;
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.primary.ServerReport;
+import io.distributedlock.store.redis.recovery.Deletion;
 import io.distributedlock.store.redis.recovery.HeldRecord;
 import io.distributedlock.store.redis.recovery.RecordKeeper;
 import io.distributedlock.store.redis.recovery.RecoveryCommands;
@@ -41,7 +44,19 @@ public record RecoveryOperations(StoreContext context) implements RecoveryComman
 	@Override
 	public Operation<?> repeatRelease(HeldRecord record, long deadline) {
 		return record.isShare() ? ShareReleaseOperation.repeat(this.context, record, deadline)
-				: ReleaseOperation.repeat(this.context, record, deadline);
+				: ReleaseOperation.repeat(this.context, record.id(), record.attempt(), deadline);
+	}
+
+	@Override
+	public Operation<?> repeat(Deletion deletion, long deadline) {
+		return switch (deletion) {
+			case Deletion.Release(LockKey key, AttemptId attempt) ->
+				ReleaseOperation.repeat(this.context, key.id(), attempt, deadline);
+			case Deletion.ForcedRelease(LockKey key, long token) ->
+				ForceReleaseOperation.repeat(this.context, key, token, deadline);
+			case Deletion.Clearing(LockKey key, String period) ->
+				new ClearKeptKeyOperation(this.context, key, period, deadline);
+		};
 	}
 
 }

@@ -9,7 +9,6 @@ import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
-import io.distributedlock.store.redis.recovery.HeldRecord;
 
 /**
  * Gives a grant back.
@@ -40,9 +39,8 @@ public final class ReleaseOperation extends LeaseOperation<ReleaseReply> {
 	/**
 	 * Repeats a release that the server may have missed.
 	 */
-	static ReleaseOperation repeat(StoreContext context, HeldRecord record, long deadline) {
-		return new ReleaseOperation(context, record.id(), record.attempt(), Duration.ZERO, EndingRecord.none(context),
-				deadline);
+	static ReleaseOperation repeat(StoreContext context, String id, AttemptId attempt, long deadline) {
+		return new ReleaseOperation(context, id, attempt, Duration.ZERO, EndingRecord.none(context), deadline);
 	}
 
 	/**

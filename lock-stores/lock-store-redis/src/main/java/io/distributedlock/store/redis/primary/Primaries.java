@@ -121,6 +121,13 @@ public final class Primaries {
 		return this.lastReplaced.equals(id);
 	}
 
+	/**
+	 * Returns whether the pause that a primary has reported may still last at a time.
+	 */
+	public boolean isAnyPaused(long time) {
+		return known().stream().anyMatch((primary) -> primary.clock().at(time) < primary.pauseEnd());
+	}
+
 	public @Nullable Primary of(int bucket) {
 		Bucket current = this.buckets.get(bucket);
 		return (current != null) ? current.primary() : null;

@@ -61,6 +61,8 @@ public final class RecordKeeper {
 
 	private final CommitConfirmations commits;
 
+	private final RepeatedDeletions deletions;
+
 	/** The records whose confirmation has not been sent yet. */
 	private final Deque<HeldRecord> queued = new ArrayDeque<>();
 
@@ -95,6 +97,11 @@ public final class RecordKeeper {
 		this.timeout = timeout.toNanos();
 		this.sampler = new RecordSampler(primaries.dialect().layout(), records, this::check);
 		this.commits = new CommitConfirmations(records, primaries, commands, dispatcher, this.timeout, this::checked);
+		this.deletions = new RepeatedDeletions(primaries, commands, dispatcher);
+	}
+
+	public RepeatedDeletions deletions() {
+		return this.deletions;
 	}
 
 	public CommitConfirmations commits() {
@@ -167,12 +174,13 @@ public final class RecordKeeper {
 			confirm(this.records.withoutHolder().detachedLocks(), (record) -> true);
 			confirm(this.records.all(), (record) -> true);
 			release(this.records.recentReleases(now));
+			this.deletions.primaryChanged();
 		}
 		if (now - this.nextIdleVisit >= 0) {
 			this.nextIdleVisit = now + Heartbeat.PERIOD.toNanos();
 			visitPrimaries();
 		}
-		if (this.records.isIdle()) {
+		if (this.records.isIdle() && this.deletions.isIdle()) {
 			this.queued.clear();
 			return this.nextIdleVisit - now;
 		}
@@ -192,6 +200,7 @@ public final class RecordKeeper {
 	private void checkPeriodically(long now) {
 		visitPrimaries();
 		release(this.records.takeReleasesToRepeat(now));
+		this.deletions.sendDue(now, System.nanoTime() + this.timeout);
 		List<HeldRecord> again = List.copyOf(this.unconfirmed);
 		again.forEach(this.unconfirmed::remove);
 		confirm(again, (record) -> !record.confirming);

@@ -40,4 +40,9 @@ public interface RecoveryCommands {
 	 */
 	Operation<?> repeatRelease(HeldRecord record, long deadline);
 
+	/**
+	 * Repeats a deletion that another instance may have undone.
+	 */
+	Operation<?> repeat(Deletion deletion, long deadline);
+
 }

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 
 /**
  * A store without threads, whose server replies as the test specifies. An operation is
- * named by its script and its lock id, such as {@code CHECK stock}. The server always
+ * named by its script and its lock id, such as {@code CHECK stock}. By default, the server
  * reports a pause, so that no test depends on how long a verification is trusted.
  */
 abstract class KeeperFixture {
@@ -64,6 +64,8 @@ abstract class KeeperFixture {
 
 	private int replicas;
 
+	private long pauseEnd = TIME + 1;
+
 	@AfterEach
 	void closeDispatcher() {
 		this.dispatcher.close();
@@ -80,11 +82,16 @@ abstract class KeeperFixture {
 		replicasOnline(0);
 	}
 
+	/** Sets the rest of the pause that the server reports. */
+	final void pause(Duration rest) {
+		this.pauseEnd = TIME + rest.toNanos() / 1000;
+	}
+
 	/** Changes the replicas of the server, and lets the store know of them. */
 	final void replicasOnline(int count) {
 		this.replicas = count;
 		long now = System.nanoTime();
-		this.primaries.reported(0, new ServerReport(TIME, TIME + 1, this.primary, count, "", ""), now, now);
+		this.primaries.reported(0, new ServerReport(TIME, this.pauseEnd, this.primary, count, "", ""), now, now);
 	}
 
 	final HeldRecord hold(String id) {
@@ -122,12 +129,14 @@ abstract class KeeperFixture {
 		}
 		List<String> lines = new ArrayList<>();
 		if (call.script() == LockScript.RECOVER) {
-			lines.add("!" + TIME + "," + (TIME + 1) + "," + this.primary + "," + this.replicas + ",");
+			lines.add("!" + TIME + "," + this.pauseEnd + "," + this.primary + "," + this.replicas + ",");
 		}
 		else if (call.script() == LockScript.LEASE) {
 			lines.add(Long.toString(TIME));
 		}
-		boolean releases = call.script() == LockScript.LEASE || call.script() == LockScript.SHARE_RELEASE;
+		boolean releases = List
+			.of(LockScript.LEASE, LockScript.SHARE_RELEASE, LockScript.FORCE_RELEASE, LockScript.CLEAR_KEPT_KEY)
+			.contains(call.script());
 		for (String operation : operations) {
 			Queue<String> next = this.replies.get(operation);
 			lines.add((next != null && !next.isEmpty()) ? next.remove() : (releases ? "F" : "Y"));
