@@ -70,11 +70,11 @@ part_redlock() {
 
 part_recovery() {
   local code=(Primary Primaries ScriptArguments Eviction OnlineReplicas Replication ServerReport 'PrimaryTracker.(isConfirmed|confirmedUntil|replicas|countConfirmations)'
-    ServerCheck GrantsAwaitingReplicas RecordKeeper RecordSampler RecordCursor KeeperSignals HeldRecord HeldRecords RecordsWithoutHolder EndingRecord
+    ServerCheck GrantsAwaitingReplicas RecordKeeper RecordSampler RecordCursor KeeperSignals HeldRecord HeldRecords RecordsWithoutHolder RepeatedDeletions EndingRecord
     CommitConfirmations ServedSlots {Check,Confirm,Recover,Slots}Operation 'StoreOperation.(hold|prolong|confirm|missing|lost)' RecoveryOperations StoreContext.keepWithoutHolder
     Call.usefulUntil Operation.withinHalf ScriptUploads OutageCallbacks.resultOf ReplicaBatch)
   local tests=({Primary,Primaries,ServedSlots,OnlineReplicas,Replication,PrimaryTracker,ServerCheck,GrantsAwaitingReplicas}Tests
-    {RecordKeeper,RecordSampler,HeldRecords,RecordsWithoutHolder,RecordLifecycle,CommitConfirmations,ScriptUploads,OutageCallbacks,ReplicaBatch}Tests)
+    {RecordKeeper,RecordSampler,HeldRecords,RecordsWithoutHolder,RepeatedDeletions,RecordLifecycle,CommitConfirmations,ScriptUploads,OutageCallbacks,ReplicaBatch}Tests)
   timeout=4000 mutate_java lock-stores/lock-store-redis lock-stores/lock-store-redis
 }
 
