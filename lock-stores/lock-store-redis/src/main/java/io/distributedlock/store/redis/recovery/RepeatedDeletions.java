@@ -94,8 +94,9 @@ public final class RepeatedDeletions {
 	private CompletableFuture<?> sendAfterPause(int bucket, List<Deletion> deletions, long deadline) {
 		Operation<ServerReport> visit = this.commands.visit(bucket, deadline);
 		this.dispatcher.sendAlone(visit);
-		return visit.thenCompose((report) -> report.pause().isZero() ? send(deletions, deadline)
-				: CompletableFuture.completedFuture(false))
+		return visit
+			.thenCompose((report) -> report.pause().isZero() ? send(deletions, deadline)
+					: CompletableFuture.completedFuture(false))
 			.exceptionally((failure) -> false)
 			.thenAccept((executed) -> {
 				if (!executed) {

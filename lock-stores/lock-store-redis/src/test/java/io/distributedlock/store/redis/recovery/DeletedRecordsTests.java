@@ -79,7 +79,8 @@ class DeletedRecordsTests {
 		LockRequest read = Deployment.request("read").withMode(LockMode.READ);
 		Lease forced = instance.acquire(read);
 		this.writerLink.holdTraffic();
-		// The deletions are repeated in reverse order, so this one follows the forced release.
+		// The deletions are repeated in reverse order, so this one follows the forced
+		// release.
 		instance.detachedLocks().release(document(1), token);
 		assertThat(instance.forceRelease(read.key(), null, forced.fencingToken())).isTrue();
 		Deployment.eventually().until(() -> !forced.isHeld());

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.AfterEach;
 
 /**
  * A store without threads, whose server replies as the test specifies. An operation is
- * named by its script and its lock id, such as {@code CHECK stock}. By default, the server
- * reports a pause, so that no test depends on how long a verification is trusted.
+ * named by its script and its lock id, such as {@code CHECK stock}. By default, the
+ * server reports a pause, so that no test depends on how long a verification is trusted.
  */
 abstract class KeeperFixture {
 

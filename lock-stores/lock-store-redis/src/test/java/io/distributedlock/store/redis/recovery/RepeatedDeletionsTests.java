@@ -92,6 +92,21 @@ class RepeatedDeletionsTests extends KeeperFixture {
 	}
 
 	@Test
+	void deletionHasTimeToComplete() {
+		released("stock");
+		meet("b");
+		tick();
+		this.dispatcher.start();
+		// The second timeout follows a complete check of all deadlines.
+		for (int i = 0; i < 2; i++) {
+			assertThat(this.keeper.visit(0, System.nanoTime()).handle((report, failure) -> failure))
+				.succeedsWithin(TIMEOUT);
+		}
+		assertThat(this.keeper.deletions().isIdle()).isFalse();
+		assertThat(serve()).contains("LEASE stock");
+	}
+
+	@Test
 	void nothingIsRememberedIfTheServerCannotBeIdentified() {
 		this.primaries.unidentifiable("no INFO");
 		released("stock");
