@@ -1,7 +1,7 @@
 -- Ends the kept period that a lookup has shown, and passes the lock on.
 -- KEYS: record, queue, entries, and last the time of the latest clear
 -- ARGV: reservation, prefix of channels, where the id begins in a record key, period (the server time of the lookup in
--- microseconds, a hyphen, and the milliseconds that remained then)
+-- microseconds, a hyphen, and the milliseconds that remained then), and optionally 'restored'
 -- Returns 'R' reserved, 'F' free, 'N' if there is no such period, or an error
 --
 -- The record of a kept key is the same for every period, and two periods can end at the same time. It still belongs to the
@@ -18,6 +18,9 @@ local function clear()
   local seen_at, remained = string.match(ARGV[4], '^(%d+)%-(%d+)$')
   if sub(record, 2, 2) ~= 'c' or not seen_at then return 'N' end
   seen_at = tonumber(seen_at)
+  -- A repeated clear cannot rely on the time of the latest one. It needs the token that recover.lua has written.
+  local token = tonumber(sub(record, 9, 24))
+  if ARGV[5] and not (token and token < seen_at) then return 'N' end
   local expected = tonumber(remained) - (now() - seen_at) / 1000
   local remaining = call('PTTL', KEYS[1])
   if seen_at > now() or expected <= TOLERANCE or math.abs(remaining - expected) > TOLERANCE then return 'N' end

@@ -26,6 +26,8 @@ local function decode(argument)
 end
 
 local function highest_token(record_key, record)
+  -- Only a restored kept key has a token. Any other one counts as the latest record.
+  if sub(record, 2, 2) == 'c' then return string.match(sub(record, 9, 24), '%d+') or '9999999999999999' end
   if sub(record, 2, 2) ~= 's' then return sub(record, 25, 40) end
   local _, owners = shares_of(record_key, id_offset)
   local highest, shares = '', call('HGETALL', owners)
@@ -37,7 +39,6 @@ end
 
 -- A record with an earlier token is one whose release this server has missed. A reader has the token of the last writer.
 local function is_later(record_key, record, kind, first)
-  if sub(record, 2, 2) == 'c' then return true end
   local token = highest_token(record_key, record)
   return token > first or (token == first and kind == 'w')
 end
@@ -56,7 +57,10 @@ local function write(record_key, holder, kind, shared, ttl)
     return
   end
   if kind == 'c' then
-    call('SET', record_key, '1c......................' .. NO_TOKENS, 'PX', ttl)
+    -- The key may have been cleared. Its token lets a later holder replace it, and a repeated clear recognize it.
+    local record = call('GET', record_key)
+    local later = record and is_later(record_key, record, kind, holder.first_token)
+    call('SET', record_key, later and record or '1c......' .. holder.first_token .. NO_TOKENS, 'PX', ttl)
     return
   end
   local holders, owners = shares_of(record_key, id_offset)

@@ -5,6 +5,7 @@ import java.util.List;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.store.redis.protocol.Answer;
+import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
 
 /**
@@ -14,10 +15,26 @@ public final class ClearKeptKeyOperation extends StoreOperation<Boolean> {
 
 	private final String period;
 
+	private final boolean restoredOnly;
+
 	public ClearKeptKeyOperation(StoreContext context, LockKey key, String period, long deadline) {
+		this(context, key, period, false, deadline);
+	}
+
+	private ClearKeptKeyOperation(StoreContext context, LockKey key, String period, boolean restoredOnly,
+			long deadline) {
 		super(context, LockScript.CLEAR_KEPT_KEY, key, deadline);
+		this.restoredOnly = restoredOnly;
 		String suffix = suffix(key);
 		this.period = period.endsWith(suffix) ? period.substring(0, period.length() - suffix.length()) : "";
+	}
+
+	/**
+	 * Repeats a clear. It applies only to a restored key that was acquired before the
+	 * lookup, because a later period can have the same end.
+	 */
+	static ClearKeptKeyOperation repeat(StoreContext context, LockKey key, String period, long deadline) {
+		return new ClearKeptKeyOperation(context, key, period, true, deadline);
 	}
 
 	/** Distinguishes the periods of different keys that end at the same time. */
@@ -31,6 +48,9 @@ public final class ClearKeptKeyOperation extends StoreOperation<Boolean> {
 		context().addKeys(id(), keys);
 		keys.add(context().layout().cleared(id()));
 		arguments.add(this.period.getBytes(StandardCharsets.UTF_8));
+		if (this.restoredOnly) {
+			arguments.add(Ascii.bytes("restored"));
+		}
 	}
 
 	@Override

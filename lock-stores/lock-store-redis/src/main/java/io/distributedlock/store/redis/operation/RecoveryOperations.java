@@ -55,7 +55,7 @@ public record RecoveryOperations(StoreContext context) implements RecoveryComman
 			case Deletion.ForcedRelease(LockKey key, long token) ->
 				ForceReleaseOperation.repeat(this.context, key, token, deadline);
 			case Deletion.Clearing(LockKey key, String period) ->
-				new ClearKeptKeyOperation(this.context, key, period, deadline);
+				ClearKeptKeyOperation.repeat(this.context, key, period, deadline);
 		};
 	}
 

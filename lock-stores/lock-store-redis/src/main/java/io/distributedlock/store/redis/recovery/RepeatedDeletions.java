@@ -94,29 +94,33 @@ public final class RepeatedDeletions {
 	private CompletableFuture<?> sendAfterPause(int bucket, List<Deletion> deletions, long deadline) {
 		Operation<ServerReport> visit = this.commands.visit(bucket, deadline);
 		this.dispatcher.sendAlone(visit);
-		return visit
-			.thenCompose((report) -> report.pause().isZero() ? send(deletions, deadline)
-					: CompletableFuture.completedFuture(false))
-			.exceptionally((failure) -> false)
-			.thenAccept((executed) -> {
-				if (!executed) {
-					retry(deletions);
-				}
-			});
+		return visit.handle((report, failure) -> failure == null && report.pause().isZero()).thenCompose((ended) -> {
+			if (!ended) {
+				deletions.forEach(this::retry);
+				return CompletableFuture.allOf();
+			}
+			return CompletableFuture
+				.allOf(deletions.stream().map((each) -> send(each, deadline)).toArray(CompletableFuture<?>[]::new));
+		});
 	}
 
-	private CompletableFuture<Boolean> send(List<Deletion> deletions, long deadline) {
-		List<Operation<?>> operations = new ArrayList<>();
-		deletions.forEach((deletion) -> operations.add(this.commands.repeat(deletion, deadline)));
-		operations.forEach(this.dispatcher::submit);
-		return CompletableFuture.allOf(operations.toArray(CompletableFuture<?>[]::new)).thenApply((none) -> true);
+	private CompletableFuture<?> send(Deletion deletion, long deadline) {
+		Operation<?> operation = this.commands.repeat(deletion, deadline);
+		this.dispatcher.submit(operation);
+		return operation.whenComplete((result, failure) -> {
+			if (failure != null) {
+				retry(deletion);
+			}
+		});
 	}
 
 	/**
-	 * Queues deletions behind all others, so that one failing bucket delays no other.
+	 * Queues a deletion behind all others, so that it delays none if it fails again.
 	 */
-	private synchronized void retry(List<Deletion> deletions) {
-		deletions.stream().filter(this.latest::contains).forEach(this.due::addFirst);
+	private synchronized void retry(Deletion deletion) {
+		if (this.latest.contains(deletion)) {
+			this.due.addFirst(deletion);
+		}
 	}
 
 }

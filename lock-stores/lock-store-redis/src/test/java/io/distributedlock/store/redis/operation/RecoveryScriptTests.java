@@ -405,11 +405,34 @@ class RecoveryScriptTests {
 	}
 
 	@Test
-	void keptKeyIsRestoredAsAReleaseWritesIt() {
+	void keptKeyIsRestoredWithTheLatestTokenOfItsWriters() {
 		pause();
 		recover('c', FORMER, FUTURE);
-		assertThat(redis.command("GET", RECORD)).isEqualTo("1c" + ".".repeat(22) + "0".repeat(32));
+		assertThat(redis.command("GET", RECORD)).isEqualTo(keptKey(digits(TOKEN)));
 		assertThat(ttl()).isBetween(TTL / 2L, TTL + 1L);
+		redis.command("SET", RECORD, keptKey(digits(TOKEN - 1)), "PX", "9000");
+		recover('c', FORMER, FUTURE);
+		assertThat(redis.command("GET", RECORD)).isEqualTo(keptKey(digits(TOKEN)));
+		for (String later : List.of(keptKey(digits(TOKEN + 1)), keptKey(".".repeat(16)))) {
+			redis.command("SET", RECORD, later, "PX", "9000");
+			assertThat(recover('c', FORMER, FUTURE)).endsWith("\nY");
+			assertThat(redis.command("GET", RECORD)).isEqualTo(later);
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(chars = { 'w', 'd', '*', '+' })
+	void holderReplacesARestoredKeptKeyOnlyIfThatIsOlder(char kind) {
+		pause();
+		redis.command("SET", RECORD, keptKey(digits(TOKEN + 1)), "PX", "9000");
+		assertThat(recover(kind, FORMER, FUTURE)).endsWith("\nM");
+		redis.command("SET", RECORD, keptKey(digits(TOKEN - 1)), "PX", "9000");
+		assertThat(recover(kind, FORMER, FUTURE)).endsWith("\nY");
+		assertThat(check((kind == 'd') ? 'w' : kind, this.holder)).isEqualTo("Y");
+	}
+
+	private static String keptKey(String token) {
+		return "1c......" + token + "0".repeat(32);
 	}
 
 	@Test

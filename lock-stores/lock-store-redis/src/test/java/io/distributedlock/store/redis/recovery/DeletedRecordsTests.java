@@ -3,6 +3,7 @@ package io.distributedlock.store.redis.recovery;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import io.distributedlock.DetachedLock;
 import io.distributedlock.Lease;
@@ -64,11 +65,28 @@ class DeletedRecordsTests {
 		List.of(cleared, kept).forEach((request) -> writer.execute(request, Lease::isHeld));
 		this.writerLink.holdTraffic();
 		assertThat(operator.forceRelease(forced.key(), null, lock.fencingToken())).isTrue();
-		String period = operator.find(cleared.key(), null).orElseThrow().period();
-		assertThat(operator.clearKeptKey(cleared.key(), null, period)).isTrue();
+		clear(operator, cleared);
 		restart(operator);
 		Deployment.eventually().until(() -> !exists(operator, forced) && !exists(operator, cleared));
 		assertThat(exists(operator, kept)).isTrue();
+	}
+
+	@BothClients
+	void successorsOfClearedKeysSurvive(String client) {
+		LockEngine writer = this.deployment.instance(client, this.writerLink.port());
+		LockEngine other = this.deployment.instance(client, this.redis.port());
+		List<LockRequest> requests = Stream.of("last", "kept-again", "held")
+			.map((name) -> Deployment.request(name).withKeepFor(HOUR))
+			.toList();
+		requests.forEach((request) -> writer.execute(request, Lease::isHeld));
+		this.writerLink.holdTraffic();
+		requests.forEach((request) -> clear(other, request));
+		other.execute(requests.get(1), Lease::isHeld);
+		Lease held = other.acquire(requests.get(2));
+		restart(other);
+		Deployment.eventually().until(() -> !exists(other, requests.get(0)));
+		assertThat(exists(other, requests.get(1))).isTrue();
+		assertThat(held.release()).isTrue();
 	}
 
 	@Test
@@ -79,8 +97,7 @@ class DeletedRecordsTests {
 		LockRequest read = Deployment.request("read").withMode(LockMode.READ);
 		Lease forced = instance.acquire(read);
 		this.writerLink.holdTraffic();
-		// The deletions are repeated in reverse order, so this one follows the forced
-		// release.
+		// The newest deletion is repeated first, so this one follows the forced release.
 		instance.detachedLocks().release(document(1), token);
 		assertThat(instance.forceRelease(read.key(), null, forced.fencingToken())).isTrue();
 		Deployment.eventually().until(() -> !forced.isHeld());
@@ -94,6 +111,11 @@ class DeletedRecordsTests {
 
 	private static LockRequest document(int id) {
 		return LockRequest.of("document", id).withTtl(HOUR);
+	}
+
+	private static void clear(LockEngine operator, LockRequest request) {
+		String period = operator.find(request.key(), null).orElseThrow().period();
+		assertThat(operator.clearKeptKey(request.key(), null, period)).isTrue();
 	}
 
 	private static boolean exists(LockEngine instance, LockRequest request) {

@@ -82,13 +82,25 @@ class RepeatedDeletionsTests extends KeeperFixture {
 	}
 
 	@Test
-	void failedDeletionIsRepeated() {
+	void onlyAFailedDeletionIsRepeated() {
 		released("stock");
+		released("other");
 		meet("b");
 		reply("LEASE stock", ERROR);
-		assertThat(period()).containsExactly("LEASE stock");
+		assertThat(period()).containsExactly("LEASE other", "LEASE stock");
 		assertThat(period()).containsExactly("LEASE stock");
 		assertThat(period()).isEmpty();
+	}
+
+	@Test
+	void deletionIsRepeatedIfTheVisitFails() {
+		released("stock");
+		meet("b");
+		this.keeper.deletions().primaryChanged();
+		this.keeper.deletions().sendDue(this.now, this.now);
+		this.transport.take().reply("?no reply");
+		assertThat(serve()).isEmpty();
+		assertThat(period()).containsExactly("LEASE stock");
 	}
 
 	@Test
