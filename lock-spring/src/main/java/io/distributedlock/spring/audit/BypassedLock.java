@@ -1,8 +1,10 @@
 package io.distributedlock.spring.audit;
 
 import java.util.List;
+import java.util.stream.Collectors;
 
 import io.distributedlock.spring.audit.MethodInterpreter.Call;
+import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.text.Printable;
 
 /**
@@ -44,16 +46,32 @@ record BypassedLock(SymbolicLock needed, boolean onMethod, Call call, List<Symbo
 				? "Inject the bean into itself with @Lazy and call the method on that reference, move"
 				: "A bean cannot obtain its own proxy while it is created or destroyed. Move";
 		boolean sameName = this.held.stream().anyMatch((lock) -> lock.operation().name().equals(name()));
-		// The name alone would also match the key of the caller.
-		String asserted = sameName ? "LockKey.of(\"" + name + "\", <the key of the call>)" : "\"" + name + "\"";
 		return new Finding(location, subject + " bypasses the proxy and does not acquire the lock '" + name + "'."
 				+ (sameName ? " The caller holds a lock of that name, but its key, mode or condition may differ." : ""),
 				useProxy + " the method to"
 						+ " another bean, or acquire the lock around the call with LockTemplate.execute and the same"
-						+ " settings. If the lock is always held already, write LockContext.assertHeld(" + asserted
-						+ ") before the call. If the call needs no lock, as in a fallback, move the body of the"
+						+ " settings. If the lock is always held already, write " + assertion(sameName)
+						+ " before the call. If the call needs no lock, as in a fallback, move the body of the"
 						+ " locked method to a private method, and call that.",
 				definite ? Finding.Kind.ANNOTATION : Finding.Kind.WARNING, null);
+	}
+
+	// The name alone would also match the key of a caller with that name.
+	private String assertion(boolean withKey) {
+		String name = "\"" + Printable.of(name()) + "\"";
+		LockOperation called = this.needed.operation();
+		if (!withKey) {
+			return "LockContext.assertHeld(" + name + ")";
+		}
+		if (!called.lockAll().isEmpty()) {
+			return "for (var key : <"
+					+ called.lockAll().stream().map(Object::toString).collect(Collectors.joining(", "))
+					+ " of the call>) { LockContext.assertHeld(LockKey.of(" + name + ", key)); }";
+		}
+		return called.key()
+			.stream()
+			.map((part) -> ", <" + part + " of the call>")
+			.collect(Collectors.joining("", "LockContext.assertHeld(LockKey.of(" + name, "))"));
 	}
 
 }

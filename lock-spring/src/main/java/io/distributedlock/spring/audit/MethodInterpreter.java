@@ -50,6 +50,7 @@ import io.distributedlock.spring.audit.ClassFiles.Body;
 import io.distributedlock.spring.audit.Value.Expression;
 import io.distributedlock.spring.audit.Value.Instance;
 import io.distributedlock.spring.audit.Value.Known;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Determines the receiver and the arguments of each call in a method. It simulates the
@@ -59,13 +60,6 @@ import io.distributedlock.spring.audit.Value.Known;
 final class MethodInterpreter implements Consumer<CodeElement> {
 
 	private static final Pattern COROUTINE_VARIABLE = Pattern.compile("[LIJZCBSFD]\\$\\d+");
-
-	private static final Pattern CONVERSIONS = Pattern
-		.compile("java/.*\\.(valueOf|intValue|longValue|toString|parseLong|parseInt|fromString)"
-				+ "|kotlin/coroutines/jvm/internal/Boxing\\.box\\w+");
-
-	private static final Pattern SINGLETONS = Pattern
-		.compile("java/util/((List|Set)\\.of|Collections\\.singleton(List)?)");
 
 	private final List<Call> calls = new ArrayList<>();
 
@@ -86,6 +80,9 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 	private boolean fallsThrough = true;
 
 	private int line;
+
+	// The lambda that the previous instruction has created. It is the last of the calls.
+	private @Nullable Lambda lambda;
 
 	/**
 	 * Creates an interpreter for one invocation.
@@ -143,6 +140,8 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 	}
 
 	private void execute(Instruction instruction) {
+		Lambda argument = this.lambda;
+		this.lambda = null;
 		switch (instruction) {
 			case ConstantInstruction constant -> push(value(constant), constant.typeKind().slotSize());
 			case LoadInstruction load ->
@@ -150,7 +149,7 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 			case StoreInstruction store -> store(store.slot(), pop(store.typeKind().slotSize()).getFirst());
 			case IncrementInstruction increment -> store(increment.slot(), Known.NOTHING);
 			case FieldInstruction field -> access(field);
-			case InvokeInstruction call -> invoke(call);
+			case InvokeInstruction call -> invoke(call, argument);
 			case InvokeDynamicInstruction call -> invokeDynamic(call);
 			case NewObjectInstruction created -> {
 				String type = created.className().asInternalName();
@@ -158,7 +157,7 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 			}
 			case NewPrimitiveArrayInstruction _, NewReferenceArrayInstruction _ -> replace(1, 1);
 			case NewMultiArrayInstruction array -> replace(array.dimensions(), 1);
-			case ArrayLoadInstruction load -> push(element(pop(2)), load.typeKind().slotSize());
+			case ArrayLoadInstruction load -> push(TracedCalls.element(pop(2)), load.typeKind().slotSize());
 			case ArrayStoreInstruction store -> pop(2 + store.typeKind().slotSize());
 			case TypeCheckInstruction check when check.opcode() == Opcode.INSTANCEOF -> replace(1, 1);
 			case ConvertInstruction widen when widen.opcode() == Opcode.I2L -> push(pop(1).getFirst(), 2);
@@ -247,17 +246,23 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 		if (object instanceof Instance instance) {
 			return this.fields.getOrDefault(instance.type() + "." + field, Known.NOTHING);
 		}
-		return (object instanceof Expression base) ? new Expression(base.text() + "." + field) : Known.NOTHING;
+		return (object instanceof Expression base) ? base.member(field) : Known.NOTHING;
 	}
 
-	private void invoke(InvokeInstruction invoke) {
+	private void invoke(InvokeInstruction invoke, @Nullable Lambda argument) {
 		MethodTypeDesc type = invoke.typeSymbol();
 		List<Value> slots = pop(parameterSlots(type) + ((invoke.opcode() == Opcode.INVOKESTATIC) ? 0 : 1));
 		Call call = new Call(invoke.opcode(), invoke.owner().asInternalName(), invoke.name().stringValue(),
 				invoke.type().stringValue(), slots, this.line);
+		Value result = TracedCalls.result(call);
+		List<Value> elements = (argument != null) ? TracedCalls.lambdaArguments(call) : List.of();
+		if (argument != null && !elements.isEmpty()) {
+			this.calls.set(this.calls.size() - 1, argument.calledWith(elements));
+			result = TracedCalls.result(call, this.calls.getLast());
+		}
 		this.calls.add(call);
-		push(LazyStreams.isComputed(call) ? Known.COMPUTED_STREAM
-				: result(call.owner(), call.name(), call.descriptor(), slots),
+		boolean ofParameter = result instanceof Expression(String text) && text.startsWith("#");
+		push((!ofParameter && LazyStreams.isComputed(call)) ? Known.COMPUTED_STREAM : result,
 				TypeKind.from(type.returnType()).slotSize());
 	}
 
@@ -265,45 +270,12 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 		return type.parameterList().stream().mapToInt((parameter) -> TypeKind.from(parameter).slotSize()).sum();
 	}
 
-	// A conversion does not change a key, and a key expression can call a getter too.
-	private static Value result(String owner, String name, String descriptor, List<Value> slots) {
-		if (slots.isEmpty() || !(slots.get(0) instanceof Expression first)) {
-			return Known.NOTHING;
-		}
-		String method = owner + "." + name;
-		boolean oneValue = slots.stream().allMatch(first::equals);
-		if (oneValue && (CONVERSIONS.matcher(method).matches() || SINGLETONS.matcher(method).matches())) {
-			return first;
-		}
-		if (descriptor.startsWith("()")) {
-			return new Expression(first.text() + "." + name);
-		}
-		if (!owner.startsWith("java/util/")) {
-			return Known.NOTHING;
-		}
-		return name.equals("get") ? element(slots) : new Expression(first.text() + "." + Expression.UNKNOWN);
-	}
-
-	private static Value element(List<Value> operands) {
-		String index = (operands.getLast() instanceof Expression known) ? known.text() : Expression.UNKNOWN;
-		return (operands.getFirst() instanceof Expression container)
-				? new Expression(container.text() + "[" + index + "]") : Known.NOTHING;
-	}
-
 	private void invokeDynamic(InvokeDynamicInstruction call) {
 		List<Value> captured = pop(parameterSlots(call.typeSymbol()));
 		if (call.bootstrapMethod().owner().displayName().equals("LambdaMetafactory")
 				&& call.bootstrapArgs().get(1) instanceof DirectMethodHandleDesc body) {
-			Opcode opcode = switch (body.kind()) {
-				case VIRTUAL, INTERFACE_VIRTUAL -> Opcode.INVOKEVIRTUAL;
-				case SPECIAL, INTERFACE_SPECIAL -> Opcode.INVOKESPECIAL;
-				default -> Opcode.INVOKESTATIC;
-			};
-			String owner = body.owner().descriptorString().replaceFirst("^L(.*);$", "$1");
-			int slots = parameterSlots(body.invocationType());
-			captured
-				.addAll(Collections.nCopies(Math.max(0, slots - captured.size()), new Expression(Expression.ELEMENT)));
-			this.calls.add(new Call(opcode, owner, body.methodName(), body.lookupDescriptor(), captured, this.line));
+			this.lambda = new Lambda(body, captured, this.line);
+			this.calls.add(this.lambda.calledWith(List.of()));
 		}
 		push(Known.NOTHING, TypeKind.from(call.typeSymbol().returnType()).slotSize());
 	}

@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -16,10 +17,12 @@ import io.distributedlock.spring.audit.Value.Expression;
 import io.distributedlock.spring.expression.ExpressionCheck;
 import io.distributedlock.spring.expression.KeyConcatenation;
 import io.distributedlock.spring.expression.LockExpression;
+import io.distributedlock.spring.expression.StaticTypes;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.text.KeyText;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.core.ResolvableType;
 import org.springframework.expression.spel.ast.InlineList;
 
 /**
@@ -42,10 +45,17 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 		.compile("\\??\\.toString\\(\\)|\\(\\)|(?<=\\.)(get|is)(?=\\p{Lu})|\\?(?=\\.)|['\"\\s]");
 
 	// The leading empty string and the parentheses of a translated template.
-	private static final Pattern TEMPLATE = Pattern.compile("^\\+|(?<!\\w)\\((#[\\w.]+)\\)");
+	private static final Pattern TEMPLATE = Pattern.compile("^\\+|(?<!\\w)\\((#(?:[\\w.]|\\[[^]]*])+)\\)");
 
-	// The path before a projection or a view, such as #p0.items in #p0.items.![sku].
-	private static final Pattern COLLECTION = Pattern.compile("#p\\d+(\\.(?!(keyset|values|stream|toarray)\\b)\\w+)*");
+	private static final Pattern ALL_ARGUMENTS = Pattern.compile("(#root\\.|#)?args");
+
+	// The collection and the key of each element, as in #order.items.![sku].
+	private static final Pattern PROJECTION = Pattern.compile("(?s)(.+?)\\??\\.!\\[(.+)]");
+
+	// In a projection, a name outside of quotes is a property of the element.
+	private static final Pattern BARE_NAME = Pattern.compile("('[^']*')|(?<![\\w.#@])(?=\\p{Ll})");
+
+	private static final Pattern SAME_ELEMENTS = Pattern.compile("(\\.(stream|sorted|distinct|tolist|toarray))+$");
 
 	/**
 	 * Tells whether the code shows that a call with this lock holds another one as well.
@@ -94,43 +104,65 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 
 	private List<Key> keys() {
 		if (this.operation.lockAll().isEmpty()) {
-			return List.of(new Key(
-					this.operation.key().stream().map((part) -> part(part.analysis().source(), typeOf(part))).toList(),
-					false));
+			return List.of(new Key(this.operation.key().stream().map(this::part).toList(), null));
 		}
 		return this.operation.lockAll().stream().flatMap((each) -> {
 			if (each.analysis().ast() instanceof InlineList list) {
 				return KeyConcatenation.children(list)
 					.stream()
-					.map((key) -> new Key(List.of(part(key.toStringAST(), Object.class)), false));
+					.map((key) -> new Key(List.of(Part.of(rewrite(key.toStringAST()), Object.class)), null));
 			}
-			return Stream.of(new Key(List.of(part(each.analysis().source(), typeOf(each))), true));
+			return Stream.of(new Key(List.of(part(each)), element(each)));
 		}).toList();
 	}
 
-	private static Class<?> typeOf(LockExpression expression) {
-		ExpressionCheck check = expression.analysis().check();
-		return (check != null) ? check.type().toClass() : Object.class;
+	private Part element(LockExpression keys) {
+		Matcher projection = PROJECTION.matcher(String.valueOf(keys.analysis().source()));
+		if (projection.matches()) {
+			String key = BARE_NAME.matcher(projection.group(2))
+				.replaceAll((match) -> (match.group(1) != null) ? "$1" : "#this.");
+			return Part.of(rewrite(key).replace("#this", elementOf(projection.group(1))), Object.class);
+		}
+		ResolvableType element = StaticTypes.element(typeOf(keys));
+		return (element == null && typeOf(keys).toClass() != Object.class) ? part(keys)
+				: Part.of(elementOf(keys.analysis().source()), (element != null) ? element.toClass() : Object.class);
 	}
 
-	private Part part(@Nullable String source, Class<?> type) {
-		String text = rewrite(source);
-		List<Field> fields = KeyText.isScalar(type) ? List.of() : KeyText.fields(type);
-		return new Part(text,
-				(fields.size() == 1) ? text + "." + fields.getFirst().getName().toLowerCase(Locale.ROOT) : text,
-				type.isArray() || Iterable.class.isAssignableFrom(type));
+	private String elementOf(@Nullable String collection) {
+		return new Expression(SAME_ELEMENTS.matcher(rewrite(collection)).replaceAll("")).element().text();
+	}
+
+	private static ResolvableType typeOf(LockExpression expression) {
+		ExpressionCheck check = expression.analysis().check();
+		return (check != null) ? check.type() : ResolvableType.NONE;
+	}
+
+	private Part part(LockExpression expression) {
+		String source = expression.analysis().source();
+		if (source != null && ALL_ARGUMENTS.matcher(source).matches()) {
+			source = IntStream.range(0, this.operation.method().getParameterCount())
+				.mapToObj((i) -> "#p" + i)
+				.collect(Collectors.joining(",", "{", "}"));
+		}
+		return Part.of(rewrite(source), typeOf(expression).toClass());
 	}
 
 	private String rewrite(@Nullable String expression) {
-		String source = (expression != null)
-				? POSITION.matcher(expression).replaceAll("#p$2").replaceAll("\\.get\\(([^()]+)\\)", "[$1]") : null;
+		String source = (expression != null) ? POSITION.matcher(expression)
+			.replaceAll("#p$2")
+			.replaceAll("\\.get\\(([^()]+)\\)", "[$1]")
+			.replace("' + '", "") : null;
 		if (source == null || DEPENDS_ON_METHOD.matcher(source).find()) {
 			return Expression.UNKNOWN;
 		}
 		String rewritten = VARIABLE.matcher(source)
 			.replaceAll((variable) -> Matcher.quoteReplacement((variable.group(1) != null)
 					? argument(indexOf(variable.group(1))) : "'" + this.operation.method().getName() + "'"));
-		return TEMPLATE.matcher(SPELLING.matcher(rewritten).replaceAll("")).replaceAll("$1").toLowerCase(Locale.ROOT);
+		return TEMPLATE.matcher(SPELLING.matcher(rewritten).replaceAll(""))
+			.replaceAll("$1")
+			.toLowerCase(Locale.ROOT)
+			.replace(".entryset[*].key", ".keyset[*]")
+			.replace(".entryset[*].value", ".values[*]");
 	}
 
 	private int indexOf(String variable) {
@@ -150,18 +182,23 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	 * The key of a lock, or an expression of {@code lockAll}.
 	 *
 	 * @param parts the parts of the key
-	 * @param several whether each element of the only part is a key
+	 * @param element for {@code lockAll}, each of the keys that the only part contains
 	 */
-	private record Key(List<Part> parts, boolean several) {
+	private record Key(List<Part> parts, @Nullable Part element) {
 
 		boolean covers(Key other) {
-			if (this.several && other.parts.stream().anyMatch(this.parts.getFirst()::mayContain)) {
+			if (this.parts.size() == 1 && other.parts.size() == 1 && each().includes(other.each())) {
 				return true;
 			}
+			boolean sameUse = (this.element == null) == (other.element == null);
 			// A collection as one key is not the lock of any of its elements.
 			return this.parts.size() == other.parts.size() && IntStream.range(0, this.parts.size())
-				.allMatch((i) -> this.parts.get(i).isSame(other.parts.get(i)) && (this.several == other.several
-						|| !(this.parts.get(i).collection() && other.parts.get(i).collection())));
+				.allMatch((i) -> this.parts.get(i).includes(other.parts.get(i))
+						&& (sameUse || !(this.parts.get(i).collection() && other.parts.get(i).collection())));
+		}
+
+		private Part each() {
+			return Objects.requireNonNullElseGet(this.element, this.parts::getFirst);
 		}
 
 	}
@@ -175,16 +212,23 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	 */
 	private record Part(String text, String content, boolean collection) {
 
-		boolean isSame(Part other) {
-			return !this.text.contains(Expression.UNKNOWN)
-					&& (this.text.equals(other.text) || this.content.equals(other.content));
+		static Part of(String text, Class<?> type) {
+			List<Field> fields = KeyText.isScalar(type) ? List.of() : KeyText.fields(type);
+			return new Part(text,
+					(fields.size() == 1) ? text + "." + fields.getFirst().getName().toLowerCase(Locale.ROOT) : text,
+					type.isArray() || Iterable.class.isAssignableFrom(type));
 		}
 
-		boolean mayContain(Part other) {
-			Matcher path = COLLECTION.matcher(this.text);
-			boolean projects = this.text.contains("[");
-			return (this.collection || projects) && (other.text.contains(Expression.ELEMENT) || (path.find()
-					&& (other.text.contains(path.group() + ".") || other.text.contains(path.group() + "["))));
+		boolean includes(Part other) {
+			return !this.text.contains(Expression.UNKNOWN)
+					&& (includes(this.text, other.text) || includes(this.content, other.content));
+		}
+
+		// All elements of a collection include the one at any index.
+		private static boolean includes(String own, String other) {
+			return other.matches(Stream.of(own.split(Pattern.quote(Expression.ANY), -1))
+				.map(Pattern::quote)
+				.collect(Collectors.joining("(\\[[^]^]*]|\\.first|\\.last)")));
 		}
 
 	}

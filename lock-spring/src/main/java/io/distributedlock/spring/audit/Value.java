@@ -70,8 +70,28 @@ sealed interface Value {
 		/** Stands for a part of the text that cannot be traced. */
 		static final String UNKNOWN = "<unknown>";
 
-		/** The parameter of a lambda, which is usually an element of a collection. */
-		static final String ELEMENT = "<element>" + UNKNOWN;
+		/** Follows a collection to denote any of its elements. */
+		static final String ANY = "[*]";
+
+		/** Follows a value to denote a collection or stream of only such values. */
+		private static final String COLLECTED = "[^]";
+
+		Expression member(String name) {
+			return new Expression(this.text + "." + name);
+		}
+
+		Expression element() {
+			return element(ANY);
+		}
+
+		Expression element(String index) {
+			return new Expression(this.text.endsWith(COLLECTED)
+					? this.text.substring(0, this.text.length() - COLLECTED.length()) : this.text + index);
+		}
+
+		Expression collected() {
+			return new Expression(this.text + COLLECTED);
+		}
 
 	}
 

@@ -1,7 +1,12 @@
 package io.distributedlock.boot.autoconfigure.audit;
 
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -43,7 +48,8 @@ class DelegatingCallTests {
 	void callsWithAnUntraceableKeyFailStartup() {
 		assertRejected(AuditedApplications.runner().withBean(UntraceableKey.class), "text", "shortcut", "wrapped",
 				"reassigned", "loaded", "property", "computed", "ancestors", "counter", "others", "listAsOneKey",
-				"parents", "third");
+				"parents", "third", "parentOfEach", "unrelated", "unrelatedParameter", "mappedToOthers", "sharedLambda",
+				"mapValues", "extendedCopy", "elementAsPart", "otherPrefix", "otherArguments");
 	}
 
 	@Test
@@ -51,13 +57,20 @@ class DelegatingCallTests {
 		AuditedApplications.runner()
 			.withBean(UntraceableKey.class)
 			.run((context) -> assertThat(context).getFailure()
-				.hasMessageContaining("LockContext.assertHeld(LockKey.of(\"order\", "));
+				.hasMessageContainingAll("LockContext.assertHeld(LockKey.of(\"order\", <#id of the call>))",
+						"for (var key : <#ids of the call>)", "<#shop of the call>, <#id of the call>"));
 		AuditedApplications.runner()
 			.withPropertyValues(AuditedApplications.STRICT)
 			.withBean(AssertedKey.class)
 			.run((context) -> {
 				AssertedKey orders = context.getBean(AssertedKey.class);
 				orders.loaded(1L, new Order(1L, null, null));
+				orders.wrapped(1L);
+				orders.sortedCopy(List.of(2L, 1L));
+				orders.ordered(2L, 1L);
+				orders.collected(2L, 1L);
+				orders.prefixedCopy(1L);
+				orders.parts("shop", 1L);
 				assertThatExceptionOfType(IllegalStateException.class)
 					.isThrownBy(() -> orders.loaded(1L, new Order(2L, null, null)));
 			});
@@ -133,6 +146,10 @@ class DelegatingCallTests {
 
 	public static class Orders {
 
+		@DistributedLock(name = "order", key = "#root.args")
+		public void allArguments(String shop, Long id) {
+		}
+
 		@DistributedLock(name = "order", key = "#id")
 		public void cancel(Long id) {
 		}
@@ -160,6 +177,55 @@ class DelegatingCallTests {
 	}
 
 	public static class SameKey extends Orders {
+
+		@DistributedLock(name = "order", key = "#id")
+		public void required(Long id) {
+			cancel(Objects.requireNonNull(id));
+			cancel(Objects.requireNonNull(id, "id"));
+		}
+
+		@DistributedLock(name = "order", lockAll = "#ids")
+		public void views(List<Long> ids) {
+			List.copyOf(ids).forEach(this::cancel);
+			cancel(ids.stream().filter((id) -> id > 0).toList());
+			cancel(ids.getFirst());
+			ids.forEach((id) -> cancel(List.of(id)));
+		}
+
+		@DistributedLock(name = "order", lockAll = "#orders.![id]")
+		public void mapped(List<Order> orders) {
+			orders.forEach(this::cancel);
+			orders.forEach((order) -> cancel(order.id()));
+			orders.stream().map(Order::id).forEach(this::cancel);
+		}
+
+		@DistributedLock(name = "order", lockAll = "#orders.!['order:' + id]")
+		public void prefixedElements(Order[] orders) {
+			Arrays.stream(orders).forEach((order) -> prefixed(order.id()));
+		}
+
+		@DistributedLock(name = "order", lockAll = "#ids")
+		public void valueObjects(List<OrderId> ids) {
+			ids.forEach((id) -> cancel(id.value()));
+		}
+
+		@DistributedLock(name = "order", lockAll = "#amounts.keySet()")
+		public void mapKeys(Map<Long, Long> amounts) {
+			amounts.forEach((id, _) -> cancel(id));
+			for (Map.Entry<Long, Long> entry : amounts.entrySet()) {
+				cancel(entry.getKey());
+			}
+		}
+
+		@DistributedLock(name = "order", key = "#root.args")
+		public void arguments(String shop, Long id) {
+			allArguments(shop, id);
+		}
+
+		@DistributedLock(name = "order", key = "${none:or}der:#{id}")
+		public void placeholder(Long id) {
+			prefixed(id);
+		}
 
 		@DistributedLock(name = "order", lockAll = "#ids")
 		public void loop(List<Long> ids) {
@@ -261,6 +327,62 @@ class DelegatingCallTests {
 
 	public static class UntraceableKey extends Orders {
 
+		@DistributedLock(name = "order", lockAll = "#orders.![id]")
+		public void parentOfEach(List<Order> orders) {
+			for (Order order : orders) {
+				cancel(order.parentId());
+			}
+		}
+
+		@DistributedLock(name = "order", lockAll = "#ids")
+		public void unrelated(List<Long> ids) {
+			List.of(parentOf(1L)).forEach(this::cancel);
+		}
+
+		@DistributedLock(name = "order", lockAll = "#ids")
+		public void unrelatedParameter(List<Long> ids, List<Long> others) {
+			others.forEach(this::cancel);
+		}
+
+		@DistributedLock(name = "order", lockAll = "#ids")
+		public void mappedToOthers(List<Long> ids) {
+			ids.stream().map(this::parentOf).forEach(this::cancel);
+		}
+
+		@DistributedLock(name = "order", lockAll = "#ids")
+		public void sharedLambda(List<Long> ids, List<Long> others) {
+			Consumer<Long> cancel = this::cancel;
+			ids.forEach(cancel);
+			others.forEach(cancel);
+		}
+
+		@DistributedLock(name = "order", lockAll = "#amounts.keySet()")
+		public void mapValues(Map<Long, Long> amounts) {
+			amounts.forEach((_, amount) -> cancel(amount));
+		}
+
+		@DistributedLock(name = "order", lockAll = "#ids")
+		public void extendedCopy(List<Long> ids) {
+			List<Long> copy = new ArrayList<>(ids);
+			copy.add(0L);
+			cancel(copy);
+		}
+
+		@DistributedLock(name = "order", lockAll = "#ids")
+		public void elementAsPart(List<Long> ids) {
+			ids.forEach((id) -> inShop("shop", id));
+		}
+
+		@DistributedLock(name = "order", lockAll = "#ids")
+		public void otherPrefix(List<Long> ids) {
+			ids.forEach(this::prefixed);
+		}
+
+		@DistributedLock(name = "order", key = "#root.args")
+		public void otherArguments(String shop, Long id, Long other) {
+			allArguments(shop, other);
+		}
+
 		@DistributedLock(name = "order", key = "#id.toString()")
 		public void text(OrderId id) {
 			cancel(id.value());
@@ -340,6 +462,48 @@ class DelegatingCallTests {
 	}
 
 	public static class AssertedKey extends Orders {
+
+		@DistributedLock(name = "order", key = "#id")
+		public void wrapped(Long id) {
+			Order order = new Order(id, null, null);
+			LockContext.assertHeld(LockKey.of("order", order.id()));
+			cancel(order);
+		}
+
+		@DistributedLock(name = "order", lockAll = "#ids")
+		public void sortedCopy(List<Long> ids) {
+			new TreeSet<>(ids).forEach((id) -> {
+				LockContext.assertHeld(LockKey.of("order", id));
+				cancel(id);
+			});
+		}
+
+		@DistributedLock(name = "order", lockAll = { "#from", "#to" })
+		public void ordered(Long from, Long to) {
+			LockContext.assertHeld(LockKey.of("order", Math.min(from, to)));
+			cancel(Math.min(from, to));
+		}
+
+		@DistributedLock(name = "order", lockAll = { "#from", "#to" })
+		public void collected(Long from, Long to) {
+			List<Long> ids = List.of(from, to);
+			for (var key : ids) {
+				LockContext.assertHeld(LockKey.of("order", key));
+			}
+			cancel(ids);
+		}
+
+		@DistributedLock(name = "order", key = "'order:' + #id")
+		public void prefixedCopy(Long id) {
+			LockContext.assertHeld(LockKey.of("order", "order:" + Math.abs(id)));
+			prefixed(Math.abs(id));
+		}
+
+		@DistributedLock(name = "order", key = { "#shop", "#id" })
+		public void parts(String shop, Long id) {
+			LockContext.assertHeld(LockKey.of("order", shop, Math.abs(id)));
+			inShop(shop, Math.abs(id));
+		}
 
 		@DistributedLock(name = "order", key = "#id")
 		public void loaded(Long id, Order order) {
