@@ -134,7 +134,7 @@ final class LockOperationParser {
 			Class<?> targetClass) {
 		MethodStyle style = ReturnTypes.style(method, targetClass);
 		Class<?> namingClass = namingClass(annotation, declared, targetClass);
-		DeclaredKey key = DeclaredKey.parse(annotation, text(annotation, "name"),
+		DeclaredKey parsed = DeclaredKey.parse(annotation, text(annotation, "name"),
 				generator(text(annotation, "keyGenerator")), this.settings.get().defaultName(),
 				new ExpressionSite(method, namingClass, variables(annotation, method, declared), this.keyBeans,
 						this.placeholders));
@@ -142,8 +142,10 @@ final class LockOperationParser {
 		FallbackMethods fallback = FallbackMethods.find(text(annotation, "fallback"), method, targetClass,
 				this.beans.get());
 		boolean skips = onFailure == OnFailure.SKIP && !fallback.answersContention();
+		LockSettings settings = settings(annotation, parsed.name());
+		DeclaredKey key = (settings.keepFor() != null) ? parsed.kept() : parsed;
 		return new LockOperation(method, LockOperation.describe(method, targetClass), key, key.name(), key.parts(),
-				key.lockAll(), key.condition(), settings(annotation, key.name()), onFailure == OnFailure.SKIP,
+				key.lockAll(), key.condition(), settings, onFailure == OnFailure.SKIP,
 				skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback, message(annotation),
 				interruptsLost(annotation, style), annotation.getEnum("mode", LockMode.class),
 				annotation.getBoolean("global"), style, ReturnTypes.of(method, targetClass), List.of(),

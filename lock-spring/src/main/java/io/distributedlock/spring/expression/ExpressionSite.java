@@ -2,6 +2,7 @@ package io.distributedlock.spring.expression;
 
 import java.lang.reflect.Method;
 import java.util.Arrays;
+import java.util.function.Consumer;
 
 import io.distributedlock.text.KeyPart;
 import io.distributedlock.text.KeyText;
@@ -48,10 +49,15 @@ public record ExpressionSite(Method method, Class<?> targetClass, MethodVariable
 
 	/**
 	 * Converts a value to a part of a key.
+	 * @param objects receives the value and each value in it, after their conversion
 	 * @return the part, or null if the value is empty
 	 */
-	@Nullable KeyPart part(@Nullable Object value) {
-		KeyPart part = KeyText.part(value, (each) -> EntityKeys.resolve(this.beans.convert(each), this));
+	@Nullable KeyPart part(@Nullable Object value, Consumer<Object> objects) {
+		KeyPart part = KeyText.part(value, (each) -> {
+			Object converted = EntityKeys.resolve(this.beans.convert(each), this);
+			objects.accept(converted);
+			return converted;
+		});
 		// The form of a confirmed key is not compared with the other keys of its name.
 		return (part != null && this.confirmation.given()) ? new KeyPart(part.text(), null) : part;
 	}

@@ -118,7 +118,8 @@ public final class KeyConcatenation implements TypeConverter {
 			return value;
 		}
 		if (value != null && this.site.beans().converter(value.getClass()) != null) {
-			KeyPart part = this.site.part(value);
+			KeyPart part = this.site.part(value, (_) -> {
+			});
 			return (part != null) ? part.text() : null;
 		}
 		if (value != null) {

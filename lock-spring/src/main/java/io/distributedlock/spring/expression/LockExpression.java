@@ -1,22 +1,25 @@
 package io.distributedlock.spring.expression;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
+import io.distributedlock.spring.expression.InspectedValue.Inspector;
 import io.distributedlock.text.KeyText.UnusableValueException;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.core.ResolvableType;
 import org.springframework.expression.EvaluationException;
 import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.InlineList;
 
 /**
  * One expression of an annotation, parsed and checked. Expression text comes from
  * annotations only; what an expression gives is never evaluated again.
  */
 public final class LockExpression {
-
-	private static final String HAS_VALUE = "!T(org.springframework.util.ObjectUtils).isEmpty(%s)";
 
 	private final String text;
 
@@ -28,7 +31,17 @@ public final class LockExpression {
 
 	private final int argument;
 
+	// Receives each object that becomes the text of the key.
+	private final Consumer<Object> objects;
+
 	LockExpression(String text, ExpressionSite site, Evaluator evaluator, Analysis analysis) {
+		this(text, site, evaluator, analysis, (_) -> {
+		});
+	}
+
+	private LockExpression(String text, ExpressionSite site, Evaluator evaluator, Analysis analysis,
+			Consumer<Object> objects) {
+		this.objects = objects;
 		this.text = text;
 		this.site = site;
 		this.evaluator = evaluator;
@@ -58,7 +71,7 @@ public final class LockExpression {
 			return value;
 		}
 		try {
-			return this.site.part(value);
+			return this.site.part(value, this.objects);
 		}
 		catch (UnusableValueException ex) {
 			throw new IllegalArgumentException("The value of \"" + this.text + "\" " + ex.getMessage()
@@ -69,29 +82,31 @@ public final class LockExpression {
 		}
 	}
 
+	LockExpression inspectedBy(Inspector values, Consumer<Object> objects) {
+		return new LockExpression(this.text, this.site, this.evaluator.inspectedBy(values), this.analysis, objects);
+	}
+
 	/**
-	 * Rejects a kept key that contains none of the values that it should have.
-	 * @throws EvaluationException if unrelated calls would be duplicates
+	 * Returns all nodes of the syntax tree, if there is one.
 	 */
-	public static void requireValue(List<LockExpression> key, @Nullable Object target, @Nullable Object[] arguments) {
-		List<String> missing = new ArrayList<>();
-		for (LockExpression part : key) {
-			if (!part.analysis.plain()) {
-				List<String> ofPart = (part.argument < 0) ? part.evaluator.findMissing(target, arguments) : null;
-				if (ofPart == null) {
-					return;
-				}
-				missing.addAll(ofPart);
-			}
-		}
-		if (!missing.isEmpty()) {
-			key.getFirst().site.confirmation()
-				.requireForCall(() -> "The key has no value, because " + String.join(" and ", missing)
-						+ ((missing.size() > 1) ? " are" : " is")
-						+ " null or empty. With keepFor, the call would be a duplicate of unrelated calls."
-						+ " Pass a value. To run such calls without the lock, set condition = \""
-						+ String.join(" or ", missing.stream().map(HAS_VALUE::formatted).toList()) + "\".");
-		}
+	public Stream<SpelNode> nodes() {
+		return Stream.ofNullable(this.analysis.ast()).flatMap(KeyConcatenation::nodes);
+	}
+
+	/**
+	 * Returns the root of the syntax tree or, if that is a list, its elements.
+	 */
+	Stream<SpelNode> values() {
+		SpelNode root = this.analysis.ast();
+		return (root instanceof InlineList) ? KeyConcatenation.children(root).stream() : Stream.ofNullable(root);
+	}
+
+	ResolvableType typeOf(SpelNode node) {
+		return Objects.requireNonNull(this.analysis.check()).genericTypeOf(node);
+	}
+
+	public List<Operand> operandsOf(SpelNode node) {
+		return new Operands(Objects.requireNonNull(this.analysis.check())).of(node);
 	}
 
 	/**
@@ -139,11 +154,10 @@ public final class LockExpression {
 		@Nullable Object evaluate(@Nullable Object target, @Nullable Object[] arguments);
 
 		/**
-		 * Returns the null or empty values that the expression reads, or null if it also
-		 * has another value.
+		 * Returns an evaluator that shows the values of its concatenations and lists.
 		 */
-		default @Nullable List<String> findMissing(@Nullable Object target, @Nullable Object[] arguments) {
-			return null;
+		default Evaluator inspectedBy(Inspector inspector) {
+			return this;
 		}
 
 	}

@@ -33,8 +33,10 @@ public final class LockExpressionParser {
 	// Never compiled, because compiled expressions would bypass the checks of keys. The
 	// builder that takes this constructor's place is in Spring 7.1 only.
 	@SuppressWarnings("deprecation")
-	private static final SpelExpressionParser PARSER = new SpelExpressionParser(
-			new SpelParserConfiguration(SpelCompilerMode.OFF, LockExpressionParser.class.getClassLoader()));
+	static final SpelParserConfiguration CONFIGURATION = new SpelParserConfiguration(SpelCompilerMode.OFF,
+			LockExpressionParser.class.getClassLoader());
+
+	private static final SpelExpressionParser PARSER = new SpelExpressionParser(CONFIGURATION);
 
 	private final ExpressionSite site;
 

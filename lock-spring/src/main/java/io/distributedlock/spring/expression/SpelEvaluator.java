@@ -22,7 +22,6 @@ import org.springframework.expression.spel.support.ReflectiveMethodResolver;
 import org.springframework.expression.spel.support.ReflectivePropertyAccessor;
 import org.springframework.expression.spel.support.StandardEvaluationContext;
 import org.springframework.expression.spel.support.StandardTypeLocator;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Evaluates one SpEL expression. The accessors and resolvers cache their reflective
@@ -47,11 +46,8 @@ final class SpelEvaluator implements LockExpression.Evaluator {
 
 	private final Sums sums;
 
-	private final SingletonSupplier<RequestValues> values;
-
 	SpelEvaluator(SpelExpression expression, ExpressionSite site, Attribute attribute, Sums sums) {
 		this.sums = sums;
-		this.values = SingletonSupplier.of(() -> new RequestValues(expression.getAST()));
 		this.expression = expression;
 		this.site = site;
 		this.types = new StandardTypeLocator(site.targetClass().getClassLoader());
@@ -75,18 +71,23 @@ final class SpelEvaluator implements LockExpression.Evaluator {
 
 	@Override
 	public @Nullable Object evaluate(@Nullable Object target, @Nullable Object[] arguments) {
-		Context context = new Context(target, arguments);
-		Object value = this.expression.getValue(context);
+		return evaluate(this.expression, new Context(target, arguments));
+	}
+
+	@Override
+	public LockExpression.Evaluator inspectedBy(InspectedValue.Inspector inspector) {
+		SpelExpression inspected = new SpelExpression(this.expression.getExpressionString(),
+				InspectedValue.insertInto(this.expression.getAST(), inspector), LockExpressionParser.CONFIGURATION);
+		return (target, arguments) -> evaluate(inspected, new Context(target, arguments));
+	}
+
+	private @Nullable Object evaluate(SpelExpression tree, Context context) {
+		Object value = tree.getValue(context);
 		if (this.concatenation == null) {
 			return value;
 		}
 		this.sums.check(value, context, this.expression.getExpressionString(), this.site);
 		return this.concatenation.checkProjections(value, context);
-	}
-
-	@Override
-	public @Nullable List<String> findMissing(@Nullable Object target, @Nullable Object[] arguments) {
-		return this.values.obtain().findMissing(new Context(target, arguments));
 	}
 
 	private final class Context extends StandardEvaluationContext {

@@ -31,7 +31,7 @@ record DeclaredForms(ExpressionCheck check, KeyBeans beans) {
 			return List.of(new KeyForm(KeyForm.Kind.PARTS, key.parts().size()));
 		}
 		List<KeyForm> forms = new ArrayList<>();
-		for (LockExpression each : key.parts().isEmpty() ? key.lockAll() : key.parts()) {
+		for (LockExpression each : key.expressions()) {
 			SpelNode ast = each.analysis().ast();
 			ExpressionCheck check = each.analysis().check();
 			if (ast != null && check != null && !key.site().confirmation().given()) {

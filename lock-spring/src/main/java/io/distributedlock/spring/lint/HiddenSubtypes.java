@@ -3,71 +3,40 @@ package io.distributedlock.spring.lint;
 import java.lang.reflect.Field;
 import java.time.LocalDate;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import io.distributedlock.spring.expression.AnnotationProblem;
-import io.distributedlock.spring.expression.ExpressionCheck;
-import io.distributedlock.spring.expression.KeyConcatenation;
-import io.distributedlock.spring.expression.LockExpression;
+import io.distributedlock.spring.expression.ExpressionSite;
 import io.distributedlock.spring.expression.StaticTypes;
+import io.distributedlock.spring.expression.SubtypeSearch;
+import io.distributedlock.spring.expression.Subtypes;
 import io.distributedlock.spring.method.DeclaredKey;
 import io.distributedlock.text.KeyText;
 
-import org.springframework.core.ResolvableType;
-import org.springframework.expression.spel.SpelNode;
-import org.springframework.expression.spel.ast.InlineList;
 import org.springframework.util.ClassUtils;
 
 /**
  * Rejects a kept key that contains the fields of an object but not its class, so that
  * {@code Paid(1)} and {@code Refunded(1)} are the same key.
+ *
+ * @param key the key
  */
-final class HiddenSubtypes {
-
-	private final DeclaredKey key;
-
-	private final String sources;
-
-	private final Set<String> visited = new HashSet<>();
-
-	HiddenSubtypes(DeclaredKey key) {
-		this.key = key;
-		this.sources = Stream.concat(key.parts().stream(), key.lockAll().stream())
-			.map((each) -> String.valueOf(each.analysis().source()))
-			.collect(Collectors.joining(" "));
-	}
+record HiddenSubtypes(DeclaredKey key) {
 
 	void check() {
-		if (this.sources.matches("(?s).*\\b(class|getClass)\\b.*")) {
-			return;
-		}
-		for (LockExpression expression : this.key.parts().isEmpty() ? this.key.lockAll() : this.key.parts()) {
-			SpelNode ast = expression.analysis().ast();
-			ExpressionCheck check = expression.analysis().check();
-			if (ast != null && check != null) {
-				for (SpelNode value : (ast instanceof InlineList) ? KeyConcatenation.children(ast) : List.of(ast)) {
-					check(value.toStringAST(), check.genericTypeOf(value));
-				}
+		ExpressionSite site = this.key.site();
+		for (Subtypes found : SubtypeSearch.in(this.key.expressions(), site)) {
+			List<Class<?>> classes = found.classes().stream().filter((type) -> !site.beans().mayConvert(type)).toList();
+			if (haveSimilarTexts(classes)) {
+				site.confirmation()
+					.requireAtStartup(() -> new AnnotationProblem(found.problem(),
+							remedy(found.path(), found.className()) + " Alternatively, declare a LockKeyConverter<"
+									+ found.type().getSimpleName() + "> bean."));
 			}
 		}
-	}
-
-	private void check(String path, ResolvableType type) {
-		find(path, type).ifPresent((found) -> this.key.site()
-			.confirmation()
-			.requireAtStartup(() -> new AnnotationProblem("keepFor is set, but the key contains the fields of a "
-					+ found.type().getSimpleName()
-					+ " without its class, so an object of one subtype would be a duplicate of another with equal fields.",
-					remedy(path, found.className()) + " Alternatively, declare a LockKeyConverter<"
-							+ found.type().getSimpleName() + "> bean.")));
 	}
 
 	private String remedy(String path, String className) {
@@ -83,49 +52,10 @@ final class HiddenSubtypes {
 				+ ".";
 	}
 
-	private Optional<Found> find(String path, ResolvableType type) {
-		Class<?> raw = type.toClass();
-		if (KeyText.isScalar(raw) || !this.visited.add(type.toString())) {
-			return Optional.empty();
-		}
-		ResolvableType element = StaticTypes.element(type);
-		if (element != null) {
-			return find("#this", element)
-				.map((found) -> new Found(found.type(), path + ".![" + found.className() + "]"));
-		}
-		if (raw == Optional.class) {
-			return find(path + ".get()", type.getGeneric(0));
-		}
-		if (raw.getName().matches("(java|kotlin)\\..*") || Map.class.isAssignableFrom(raw)
-				|| this.key.site().beans().mayConvert(raw)) {
-			return Optional.empty();
-		}
-		if (raw.isSealed() ? hasSimilarSubtypes(raw) : StaticTypes.isOpen(raw)) {
-			// Another part, such as #event.kind, can name the subtype.
-			return this.sources.contains(path + ".") ? Optional.empty()
-					: Optional.of(new Found(raw, path + ".class.simpleName"));
-		}
-		return KeyText.fields(raw)
-			.stream()
-			.flatMap((field) -> find(path + "." + field.getName(), ResolvableType.forField(field, type)).stream())
-			.findFirst();
-	}
-
-	private boolean hasSimilarSubtypes(Class<?> sealed) {
-		List<Class<?>> leaves = leaves(sealed).distinct()
-			.filter((leaf) -> !this.key.site().beans().mayConvert(leaf))
-			.toList();
-		return leaves.stream()
-			.anyMatch((one) -> StaticTypes.isOpen(one)
-					|| leaves.stream().anyMatch((other) -> one != other && mayHaveEqualText(one, other)));
-	}
-
-	private static Stream<Class<?>> leaves(Class<?> type) {
-		if (!type.isSealed() || type.isEnum()) {
-			return Stream.of(type);
-		}
-		Stream<Class<?>> subtypes = Stream.of(type.getPermittedSubclasses()).flatMap(HiddenSubtypes::leaves);
-		return StaticTypes.isOpen(type) ? subtypes : Stream.concat(Stream.of(type), subtypes);
+	private static boolean haveSimilarTexts(List<Class<?>> classes) {
+		return classes.stream()
+			.anyMatch((one) -> (StaticTypes.isOpen(one) && !one.isEnum())
+					|| classes.stream().anyMatch((other) -> one != other && mayHaveEqualText(one, other)));
 	}
 
 	private static boolean mayHaveEqualText(Class<?> one, Class<?> other) {
@@ -154,15 +84,6 @@ final class HiddenSubtypes {
 			return "number";
 		}
 		return (type == UUID.class || type == Boolean.class || type == LocalDate.class) ? type.getName() : "";
-	}
-
-	/**
-	 * A type whose class is missing from the key.
-	 *
-	 * @param type the declared type
-	 * @param className the expression that gives the name of the class
-	 */
-	private record Found(Class<?> type, String className) {
 	}
 
 }

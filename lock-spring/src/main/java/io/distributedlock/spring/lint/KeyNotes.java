@@ -40,7 +40,7 @@ public record KeyNotes(List<AnnotationProblem> warnings, List<Subject> subjects,
 		}
 		new SharedLocks(key.site()).check(key, operation.keeps());
 		if (operation.keeps()) {
-			JoinedValues.check(key);
+			new JoinedValues(key).check();
 			new HiddenSubtypes(key).check();
 		}
 		quotesIn(key.annotation().getString("name"), key.name()).ifPresent(warnings::add);

@@ -7,6 +7,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.spring.expression.AnnotationProblem;
 import io.distributedlock.spring.expression.Confirmation;
 import io.distributedlock.spring.expression.ExpressionSite;
+import io.distributedlock.spring.expression.KeptKey;
 import io.distributedlock.spring.expression.LockExpression;
 import io.distributedlock.spring.expression.LockExpressionParser;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +62,22 @@ public record DeclaredKey(String name, List<LockExpression> parts, List<LockExpr
 		LockExpression condition = conditionText.isEmpty() ? null : parser.parseCondition(conditionText);
 		return new DeclaredKey(name, parts, lockAll, condition, ownName, (nameInKey != null) ? all.getFirst() : null,
 				given != null, annotation, site);
+	}
+
+	/**
+	 * Returns this key with the checks that {@code keepFor} requires for each call.
+	 */
+	public DeclaredKey kept() {
+		return new DeclaredKey(this.name, KeptKey.check(this.parts, this.site),
+				this.lockAll.stream().flatMap((keys) -> KeptKey.check(List.of(keys), this.site).stream()).toList(),
+				this.condition, this.ownName, this.nameInKey, this.named, this.annotation, this.site);
+	}
+
+	/**
+	 * Returns the parts of the key, or else the expressions of {@code lockAll}.
+	 */
+	public List<LockExpression> expressions() {
+		return this.parts.isEmpty() ? this.lockAll : this.parts;
 	}
 
 	/**
