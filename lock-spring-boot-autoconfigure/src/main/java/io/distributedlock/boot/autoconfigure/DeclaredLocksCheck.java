@@ -19,12 +19,11 @@ import io.distributedlock.boot.autoconfigure.properties.DistributedLockPropertie
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.hook.Internals;
 import io.distributedlock.policy.TtlDivisors;
-import io.distributedlock.spring.aop.DeclaredLock;
-import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
 import io.distributedlock.spring.audit.Application;
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.audit.StartupCheck;
 import io.distributedlock.spring.leader.LeaderElection;
+import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,42 +37,31 @@ import org.springframework.core.annotation.Order;
 /**
  * Compares what is annotated with what is configured, when all beans are there. What
  * cannot work is an error, what looks like a mistake a warning.
+ *
+ * @param properties the configuration
+ * @param inspector provides the names of the stores
+ * @param locks validates the settings of a lock
+ * @param beanFactory the bean factory
  */
 @Order(0) // Other checks examine the engine that this one creates.
-final class DeclaredLocksCheck implements StartupCheck {
+record DeclaredLocksCheck(DistributedLockProperties properties, ObjectProvider<LockInspector> inspector,
+		ObjectProvider<LockTemplate> locks, ConfigurableListableBeanFactory beanFactory) implements StartupCheck {
 
 	private static final Logger logger = LoggerFactory.getLogger(DeclaredLocksCheck.class);
 
 	private static final Duration DEFAULT_COMMAND_TIMEOUT = Duration.ofSeconds(1);
 
-	private final DistributedLockProperties properties;
-
-	private final ObjectProvider<LockInspector> inspector;
-
-	private final ObjectProvider<LockTemplate> locks;
-
-	private final ConfigurableListableBeanFactory beanFactory;
-
-	DeclaredLocksCheck(DistributedLockProperties properties, ObjectProvider<LockInspector> inspector,
-			ObjectProvider<LockTemplate> locks, ConfigurableListableBeanFactory beanFactory) {
-		this.properties = properties;
-		this.inspector = inspector;
-		this.locks = locks;
-		this.beanFactory = beanFactory;
-	}
-
 	@Override
 	public Stream<Finding> check(Application application) {
 		Stream<Finding> ofProperties = stores().stream().flatMap(this::checkConfiguredStores);
-		logDoubts(application.locks().map(DefaultDistributedLockAdvisor::declaredLock).toList());
+		logDoubts(application.operations().toList());
 		return Stream.concat(ofProperties, checkLater(application));
 	}
 
 	@Override
 	public Stream<Finding> checkLater(Application added) {
 		Optional<List<String>> stores = stores();
-		return added.locks()
-			.map(DefaultDistributedLockAdvisor::declaredLock)
+		return added.operations()
 			.flatMap((lock) -> stores.flatMap((names) -> checkStore(lock, names)).or(() -> checkTtl(lock)).stream());
 	}
 
@@ -83,7 +71,7 @@ final class DeclaredLocksCheck implements StartupCheck {
 			.map(LockInspector::stores);
 	}
 
-	private void logDoubts(List<DeclaredLock> locks) {
+	private void logDoubts(List<LockOperation> locks) {
 		if (!isInChildContext()) {
 			warnOfUnusedEntries(locks,
 					this.beanFactory.getBeanProvider(AdapterLockName.class)
@@ -108,8 +96,8 @@ final class DeclaredLocksCheck implements StartupCheck {
 				&& parent.getBeanNamesForType(DeclaredLocksCheck.class, true, false).length > 0;
 	}
 
-	private void warnOfUnusedEntries(List<DeclaredLock> locks, List<String> adapters) {
-		Set<String> names = locks.stream().map(DeclaredLock::name).collect(Collectors.toCollection(TreeSet::new));
+	private void warnOfUnusedEntries(List<LockOperation> locks, List<String> adapters) {
+		Set<String> names = locks.stream().map(LockOperation::name).collect(Collectors.toCollection(TreeSet::new));
 		names.addAll(adapters);
 		// Also creates lazy elections, which Spring is about to start anyway.
 		this.beanFactory.getBeansOfType(LeaderElection.class, false, false);
@@ -145,23 +133,14 @@ final class DeclaredLocksCheck implements StartupCheck {
 		}
 	}
 
-	private static String hint(String entry, List<DeclaredLock> locks, Set<String> names) {
-		for (DeclaredLock lock : locks) {
-			String method = nameOfMethod(lock.method());
+	private static String hint(String entry, List<LockOperation> locks, Set<String> names) {
+		for (LockOperation lock : locks) {
+			String method = lock.declaredKey().site().targetClass().getSimpleName() + "." + lock.method().getName();
 			if (LockNames.matches(method, entry)) {
 				return " The method " + method + " uses the lock name '" + lock.name() + "'.";
 			}
 		}
 		return LockNames.nearest(entry, names).map((name) -> " Did you mean '" + name + "'?").orElse("");
-	}
-
-	/**
-	 * What a lock would be called if its annotation gave it no name: of
-	 * {@code com.acme.Shop.buy(String)}, {@code Shop.buy}.
-	 */
-	private static String nameOfMethod(String method) {
-		String[] parts = method.split("\\(", 2)[0].split("[.$]");
-		return (parts.length > 1) ? parts[parts.length - 2] + "." + parts[parts.length - 1] : parts[0];
 	}
 
 	private Stream<Finding> checkConfiguredStores(List<String> stores) {
@@ -177,12 +156,12 @@ final class DeclaredLocksCheck implements StartupCheck {
 			});
 	}
 
-	private Optional<Finding> checkStore(DeclaredLock lock, List<String> stores) {
+	private Optional<Finding> checkStore(LockOperation lock, List<String> stores) {
 		String store = lock.settings().store();
 		if (isMissing(store, stores)) {
 			String perCall = !String.valueOf(store).contains("#") ? "" : " The attribute does not support SpEL."
 					+ " To choose the store for each call, use LockTemplate with LockRequest.withStore.";
-			return Optional.of(Finding.error(lock.method(), "there is no store '" + store + "'.",
+			return Optional.of(Finding.error(lock.location(), "there is no store '" + store + "'.",
 					useOneOf(stores, store) + perCall));
 		}
 		// Not every store can share a lock or keep strict order.
@@ -193,7 +172,7 @@ final class DeclaredLocksCheck implements StartupCheck {
 			return Optional.empty();
 		}
 		catch (IllegalArgumentException ex) {
-			return Optional.of(new Finding(lock.method(), "its lock cannot be acquired with the declared settings.",
+			return Optional.of(new Finding(lock.location(), "its lock cannot be acquired with the declared settings.",
 					String.valueOf(ex.getMessage()), Finding.Kind.ANNOTATION, ex));
 		}
 	}
@@ -208,16 +187,16 @@ final class DeclaredLocksCheck implements StartupCheck {
 	}
 
 	// Properties cause these warnings, so they are not findings about an annotation.
-	private void warnOfShortTtls(List<DeclaredLock> locks) {
+	private void warnOfShortTtls(List<LockOperation> locks) {
 		Duration timeout = this.properties.commandTimeout();
 		if (isShort(this.properties.ttl(), timeout)) {
 			warn(shortTtl("", "distributed-lock.ttl", this.properties.ttl()));
 		}
-		for (DeclaredLock lock : locks) {
+		for (LockOperation lock : locks) {
 			Duration ttl = lock.settings().ttl();
 			if (ttl != null && !ttl.equals(this.properties.ttl()) && isShort(ttl, timeout)
 					&& !isShortByAnnotation(lock, ttl)) {
-				warn(shortTtl("", "The ttl of lock '" + Printable.of(lock.name()) + "' on " + lock.method(), ttl));
+				warn(shortTtl("", "The ttl of lock '" + Printable.of(lock.name()) + "' on " + lock.location(), ttl));
 			}
 		}
 	}
@@ -226,15 +205,15 @@ final class DeclaredLocksCheck implements StartupCheck {
 		logger.warn("{} {}", finding.problem(), finding.action());
 	}
 
-	private Optional<Finding> checkTtl(DeclaredLock lock) {
+	private Optional<Finding> checkTtl(LockOperation lock) {
 		Duration ttl = lock.settings().ttl();
 		if (ttl == null || !this.properties.enabled() || !isShortByAnnotation(lock, ttl)) {
 			return Optional.empty();
 		}
-		return Optional.of(shortTtl(lock.method(), "the ttl of lock '" + Printable.of(lock.name()) + "'", ttl));
+		return Optional.of(shortTtl(lock.location(), "the ttl of lock '" + Printable.of(lock.name()) + "'", ttl));
 	}
 
-	private boolean isShortByAnnotation(DeclaredLock lock, Duration ttl) {
+	private boolean isShortByAnnotation(LockOperation lock, Duration ttl) {
 		return isShort(ttl, DEFAULT_COMMAND_TIMEOUT) && isShort(ttl, this.properties.commandTimeout())
 				&& !ttl.equals(this.properties.ttl())
 				&& this.properties.entryFor(lock.name()).map(DistributedLockProperties.Lock::ttl).isEmpty();

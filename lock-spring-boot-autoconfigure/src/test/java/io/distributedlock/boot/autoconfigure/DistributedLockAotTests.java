@@ -10,7 +10,6 @@ import io.distributedlock.LockContext;
 import io.distributedlock.LockException;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
-import io.distributedlock.boot.autoconfigure.engine.LockStoreChoiceException;
 import io.distributedlock.boot.autoconfigure.engine.NoLockStoreException;
 import io.distributedlock.boot.autoconfigure.redis.RedisLockStoreAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.support.FailureAnalyses;
@@ -113,7 +112,7 @@ class DistributedLockAotTests {
 		SpringProperties.setFlag(AotDetector.AOT_ENABLED);
 		try {
 			assertThat(List.of(new NoLockStoreException(null), new NoLockStoreException("memory"),
-					new NoLockStoreException("jdbc"), new LockStoreChoiceException("memory", List.of("redis"))))
+					new NoLockStoreException("jdbc"), LockEngineFactory.unclearStore("memory", List.of("redis"))))
 				.map(FailureAnalyses::of)
 				.map((analysis) -> analysis.getDescription() + analysis.getAction())
 				.allSatisfy((text) -> assertThat(text).contains("built with Spring AOT")

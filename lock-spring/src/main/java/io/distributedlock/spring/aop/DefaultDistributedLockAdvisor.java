@@ -87,17 +87,12 @@ public final class DefaultDistributedLockAdvisor implements DistributedLockAdvis
 	 * Returns the annotated methods that are known by now, without checking anything.
 	 * @return their locks
 	 */
-	public List<DeclaredLock> declaredLocks() {
+	public List<LockOperation> declaredLocks() {
 		return this.source.all()
 			.stream()
 			.flatMap((locked) -> locked.locks().stream())
-			.map(DefaultDistributedLockAdvisor::declaredLock)
+			.map(MethodLock::operation)
 			.toList();
-	}
-
-	public static DeclaredLock declaredLock(MethodLock lock) {
-		LockOperation operation = lock.operation();
-		return new DeclaredLock(operation.location(), operation.name(), operation.settings(), operation.mode());
 	}
 
 	public boolean isEnabled() {

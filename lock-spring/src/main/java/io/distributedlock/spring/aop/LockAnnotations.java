@@ -97,7 +97,7 @@ public final class LockAnnotations {
 		return hierarchy(type).distinct().flatMap(LockAnnotations::declaredMethods).toList();
 	}
 
-	private static Stream<Class<?>> hierarchy(Class<?> type) {
+	public static Stream<Class<?>> hierarchy(Class<?> type) {
 		return Stream.concat(Stream.of(type), directSupertypes(type).flatMap(LockAnnotations::hierarchy));
 	}
 

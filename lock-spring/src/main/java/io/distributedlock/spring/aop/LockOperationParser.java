@@ -40,10 +40,8 @@ import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
-import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 import org.springframework.util.StringValueResolver;
@@ -149,7 +147,7 @@ final class LockOperationParser {
 				skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback, message(annotation),
 				interruptsLost(annotation, style), annotation.getEnum("mode", LockMode.class),
 				annotation.getBoolean("global"), style, ReturnTypes.of(method, targetClass), List.of(),
-				!AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class).isEmpty());
+				key.site().isScheduled());
 	}
 
 	private static @Nullable Function<ExpressionSite, LockExpression> generator(String name) {

@@ -7,7 +7,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
 
-import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.spring.method.OuterAdvice;
@@ -53,8 +52,7 @@ final class AdviceOrder {
 			.map(PointcutAdvisor.class::cast)
 			.toList();
 		List<Finding> findings = new ArrayList<>();
-		for (MethodLock lock : bean.locks()) {
-			LockOperation operation = lock.operation();
+		for (LockOperation operation : bean.operations().toList()) {
 			outer.forEach((advisor) -> check(advisor, operation, bean.type(), findings));
 			OuterAdvice.findDisabled(proxy, bean.advisor().getAdvice(), operation, bean.type())
 				.forEach((annotation) -> findings.add(disabled(annotation, operation)));

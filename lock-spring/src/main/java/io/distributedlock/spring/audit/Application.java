@@ -5,6 +5,7 @@ import java.util.stream.Stream;
 
 import io.distributedlock.spring.aop.LockOperationSource.LockedClass;
 import io.distributedlock.spring.job.MethodLock;
+import io.distributedlock.spring.method.LockOperation;
 
 /**
  * The annotated part of an application.
@@ -14,8 +15,8 @@ import io.distributedlock.spring.job.MethodLock;
  */
 public record Application(List<AuditedBean> beans, List<LockedClass> classes) {
 
-	public Stream<MethodLock> locks() {
-		return this.classes.stream().flatMap((locked) -> locked.locks().stream());
+	public Stream<LockOperation> operations() {
+		return this.classes.stream().flatMap((locked) -> locked.locks().stream()).map(MethodLock::operation);
 	}
 
 }

@@ -1,11 +1,12 @@
 package io.distributedlock.spring.audit;
 
-import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.stream.Stream;
 
 import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
 import io.distributedlock.spring.job.MethodLock;
+import io.distributedlock.spring.method.LockOperation;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.config.BeanDefinition;
@@ -20,8 +21,6 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
  * instance that was registered directly
  * @param instance the object that callers use, or null if none has been created
  * @param proxied whether the instance is a proxy with the lock advisor
- * @param annotated the annotated types and methods in its hierarchy, found without the
- * pointcut
  * @param locks the valid annotations
  * @param hasInvalidAnnotations whether other annotations are already reported as invalid
  * @param injectedEarly whether a circular reference received it while it was being
@@ -31,9 +30,12 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
  * @param factory the bean factory
  */
 public record AuditedBean(String name, Class<?> type, @Nullable BeanDefinition definition, @Nullable Object instance,
-		boolean proxied, List<AnnotatedElement> annotated, List<MethodLock> locks, boolean hasInvalidAnnotations,
-		boolean injectedEarly, boolean unfinished, DefaultDistributedLockAdvisor advisor,
-		ConfigurableListableBeanFactory factory) {
+		boolean proxied, List<MethodLock> locks, boolean hasInvalidAnnotations, boolean injectedEarly,
+		boolean unfinished, DefaultDistributedLockAdvisor advisor, ConfigurableListableBeanFactory factory) {
+
+	Stream<LockOperation> operations() {
+		return this.locks.stream().map(MethodLock::operation);
+	}
 
 	boolean isIntercepted(Method method) {
 		return this.advisor.getPointcut().getMethodMatcher().matches(method, this.type);

@@ -20,19 +20,15 @@ public final class BeanChecks implements StartupCheck {
 	private static final Logger logger = LoggerFactory.getLogger(BeanChecks.class);
 
 	private final List<Function<AuditedBean, Stream<Finding>>> checks = List.of(Interception::checkPointcut,
-			Interception::checkProxy, LifecycleMethods::check, LazyResults::check, DataLoaders::check,
-			MessageCodes::check, AdviceOrder::check, ReadOnlyTransactions::check, ResponseObservers::check,
-			WaitTimes::check, FuturePropagation::check, ListenerConnections::check, KafkaListeners::check,
-			EarlyProxies::check, JobChecks::check, oncePerClass(SelfCalls::check));
+			Interception::checkProxy, LifecycleMethods::check, LazyResults::check,
+			FrameworkParameters::checkDataLoaders, IneffectiveAttributes::checkMessages, AdviceOrder::check,
+			ReadOnlyTransactions::check, FrameworkParameters::checkObservers, IneffectiveAttributes::checkWaitTimes,
+			FuturePropagation::check, ListenerConnections::check, KafkaListeners::check, EarlyProxies::check,
+			JobChecks::check, oncePerClass(SelfCalls::check));
 
 	@Override
 	public Stream<Finding> check(Application application) {
 		return application.beans().stream().flatMap((bean) -> check(bean).stream());
-	}
-
-	@Override
-	public Stream<Finding> checkLater(Application added) {
-		return check(added);
 	}
 
 	private List<Finding> check(AuditedBean bean) {

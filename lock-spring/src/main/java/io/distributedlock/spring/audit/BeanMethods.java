@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
+import io.distributedlock.spring.aop.LockAnnotations;
 import io.distributedlock.spring.audit.ClassFiles.Body;
 import io.distributedlock.spring.method.SpringCalls;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +33,9 @@ final class BeanMethods {
 
 	BeanMethods(Class<?> type) {
 		this.type = type;
-		andSupertypes(type).forEach((owner) -> this.types.put(ClassFiles.internalName(owner), owner));
+		LockAnnotations.hierarchy(type)
+			.filter((owner) -> owner != Object.class)
+			.forEach((owner) -> this.types.put(ClassFiles.internalName(owner), owner));
 		this.types.forEach((name, owner) -> {
 			if (!owner.isInterface()) {
 				for (Method method : owner.getDeclaredMethods()) {
@@ -84,17 +87,11 @@ final class BeanMethods {
 	// Compares the implementations, because a generic type declares erased parameters.
 	private boolean declares(Class<?> view, Method wanted) {
 		Class<?>[] parameters = AopUtils.getMostSpecificMethod(wanted, this.type).getParameterTypes();
-		return andSupertypes(view).flatMap((parent) -> Arrays.stream(parent.getDeclaredMethods()))
+		return LockAnnotations.hierarchy(view)
+			.flatMap((parent) -> Arrays.stream(parent.getDeclaredMethods()))
 			.filter((method) -> method.getName().equals(wanted.getName()))
 			.anyMatch((method) -> Arrays.equals(parameters,
 					AopUtils.getMostSpecificMethod(method, this.type).getParameterTypes()));
-	}
-
-	private static Stream<Class<?>> andSupertypes(Class<?> type) {
-		return Stream.concat(Stream.of(type),
-				Stream.<Class<?>>concat(Stream.ofNullable(type.getSuperclass()), Arrays.stream(type.getInterfaces()))
-					.filter((parent) -> parent != Object.class)
-					.flatMap(BeanMethods::andSupertypes));
 	}
 
 }

@@ -5,7 +5,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 
-import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 
 import org.springframework.core.annotation.MergedAnnotation;
@@ -31,9 +30,7 @@ final class EarlyProxies {
 	}
 
 	static Stream<Finding> check(AuditedBean bean) {
-		return bean.locks()
-			.stream()
-			.map(MethodLock::operation)
+		return bean.operations()
 			.filter((operation) -> bean.injectedEarly() && bean.advisor().isEnabled())
 			.filter((operation) -> JobChecks.isScheduled(operation.method(), bean.factory())
 					|| isMessageListener(operation.method()))

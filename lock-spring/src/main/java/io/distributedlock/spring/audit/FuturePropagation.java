@@ -7,7 +7,6 @@ import java.util.stream.Stream;
 
 import io.distributedlock.spring.async.CallerTenant.Propagation;
 import io.distributedlock.spring.async.MethodThreads;
-import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.spring.method.OuterAdvice;
@@ -36,9 +35,7 @@ final class FuturePropagation {
 
 	static Stream<Finding> check(AuditedBean bean) {
 		Class<?> type = bean.type();
-		List<LockOperation> moved = bean.locks()
-			.stream()
-			.map(MethodLock::operation)
+		List<LockOperation> moved = bean.operations()
 			.filter((operation) -> operation.style() == MethodStyle.FUTURE)
 			.filter((operation) -> !runsOnAsyncExecutor(operation.method(), type, bean.factory()))
 			.toList();

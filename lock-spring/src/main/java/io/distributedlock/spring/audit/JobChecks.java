@@ -198,17 +198,17 @@ public final class JobChecks {
 		return period(lock).equals(ScheduledMethod.minHold(lock)) ? "minHold" : "keepFor";
 	}
 
-	private static Duration period(LockOperation lock) {
+	static Duration period(LockOperation lock) {
 		Duration kept = Objects.requireNonNullElse(lock.settings().keepFor(), Duration.ZERO);
 		Duration minHold = ScheduledMethod.minHold(lock);
 		return (kept.compareTo(minHold) > 0) ? kept : minHold;
 	}
 
-	private static String format(Duration time) {
+	static String format(Duration time) {
 		if (time.toMillisPart() != 0) {
 			return time.toMillis() + "ms";
 		}
-		if (time.toSecondsPart() != 0) {
+		if (time.toSecondsPart() != 0 || time.isZero()) {
 			return time.toSeconds() + "s";
 		}
 		return (time.toMinutesPart() != 0) ? time.toMinutes() + "m" : time.toHours() + "h";

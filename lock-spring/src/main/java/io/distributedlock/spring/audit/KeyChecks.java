@@ -30,12 +30,7 @@ public final class KeyChecks implements StartupCheck {
 	public Stream<Finding> check(Application application) {
 		return Stream.concat(
 				application.classes().stream().flatMap((locked) -> locked.errors().stream()).map(Finding::of),
-				application.locks().flatMap((lock) -> inspect(lock.operation()).findings().stream()));
-	}
-
-	@Override
-	public Stream<Finding> checkLater(Application added) {
-		return check(added);
+				application.operations().flatMap((operation) -> inspect(operation).findings().stream()));
 	}
 
 	private Result inspect(LockOperation operation) {

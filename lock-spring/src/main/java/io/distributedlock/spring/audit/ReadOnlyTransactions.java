@@ -1,11 +1,8 @@
 package io.distributedlock.spring.audit;
 
-import java.util.Objects;
 import java.util.stream.Stream;
 
-import io.distributedlock.LockMode;
 import io.distributedlock.spring.connection.Classpath;
-import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.text.Printable;
 
@@ -23,16 +20,10 @@ final class ReadOnlyTransactions {
 			return Stream.empty();
 		}
 		TransactionAttributes attributes = new TransactionAttributes();
-		return bean.locks()
-			.stream()
-			.map(MethodLock::operation)
-			.filter((operation) -> isExclusive(operation)
+		return bean.operations()
+			.filter((operation) -> operation.isExclusive()
 					&& attributes.inheritsReadOnly(operation.method(), bean.type()))
 			.map(ReadOnlyTransactions::warning);
-	}
-
-	private static boolean isExclusive(LockOperation operation) {
-		return operation.mode() == LockMode.WRITE && Objects.requireNonNullElse(operation.settings().permits(), 1) == 1;
 	}
 
 	private static Finding warning(LockOperation operation) {

@@ -2,7 +2,6 @@ package io.distributedlock.spring.audit;
 
 import java.lang.classfile.TypeKind;
 import java.lang.reflect.Field;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -18,6 +17,7 @@ import io.distributedlock.spring.expression.ExpressionCheck;
 import io.distributedlock.spring.expression.KeyConcatenation;
 import io.distributedlock.spring.expression.LockExpression;
 import io.distributedlock.spring.expression.StaticTypes;
+import io.distributedlock.spring.job.ScheduledMethod;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.text.KeyText;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +76,8 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	 * requires.
 	 */
 	boolean lastsAsLongAs(SymbolicLock other) {
-		return minHold().compareTo(other.minHold()) >= 0 && afterSuccess().compareTo(other.afterSuccess()) >= 0;
+		return ScheduledMethod.minHold(this.operation).compareTo(ScheduledMethod.minHold(other.operation)) >= 0
+				&& JobChecks.period(this.operation).compareTo(JobChecks.period(other.operation)) >= 0;
 	}
 
 	/**
@@ -86,15 +87,6 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	boolean mayBeExempt() {
 		return condition().stream()
 			.anyMatch((condition) -> condition.contains(Expression.UNKNOWN) || !condition.contains("#p"));
-	}
-
-	private Duration minHold() {
-		return Objects.requireNonNullElse(this.operation.settings().minHold(), Duration.ZERO);
-	}
-
-	private Duration afterSuccess() {
-		Duration kept = this.operation.settings().keepFor();
-		return (kept != null && kept.compareTo(minHold()) > 0) ? kept : minHold();
 	}
 
 	private List<String> condition() {

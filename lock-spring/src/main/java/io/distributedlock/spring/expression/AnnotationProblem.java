@@ -7,18 +7,15 @@ public sealed class AnnotationProblem extends RuntimeException permits InvalidEx
 
 	private static final long serialVersionUID = 1L;
 
-	private final String problem;
-
 	private final String action;
 
 	public AnnotationProblem(String problem, String action) {
 		super(problem);
-		this.problem = problem;
 		this.action = action;
 	}
 
 	public String problem() {
-		return this.problem;
+		return String.valueOf(getMessage());
 	}
 
 	public String action() {

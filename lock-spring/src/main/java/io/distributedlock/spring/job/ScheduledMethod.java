@@ -8,7 +8,6 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-import io.distributedlock.LockMode;
 import io.distributedlock.spring.RunOn;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
@@ -110,8 +109,7 @@ public record ScheduledMethod(List<MethodLock> locks, List<Schedule> schedules) 
 	}
 
 	public Stream<LockOperation> exclusiveLocks() {
-		return operations().stream()
-			.filter((lock) -> lock.mode() == LockMode.WRITE && Objects.equals(lock.settings().permits(), 1));
+		return operations().stream().filter(LockOperation::isExclusive);
 	}
 
 	public static boolean hasOwnPeriod(MethodLock lock) {

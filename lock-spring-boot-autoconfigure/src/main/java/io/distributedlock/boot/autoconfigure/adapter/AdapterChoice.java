@@ -28,8 +28,14 @@ import org.springframework.util.StringUtils;
  * Fails startup if both an adapter and another starter offer a bean, and the application
  * has not chosen one. The order of the auto-configurations would otherwise decide, and
  * instances that use different beans do not exclude each other.
+ *
+ * @param type the interface that both beans implement
+ * @param adapter the class of the adapter, after which its bean is named
+ * @param configuration the auto-configuration of the adapter
+ * @param property the name of the adapter's properties, and its default lock name
  */
-public final class AdapterChoice implements BeanFactoryPostProcessor {
+public record AdapterChoice(Class<?> type, Class<?> adapter, Class<?> configuration,
+		String property) implements BeanFactoryPostProcessor {
 
 	/** The first bean of this library's auto-configurations. */
 	private static final String FIRST_BEAN = "lockPropertiesCheck";
@@ -39,28 +45,6 @@ public final class AdapterChoice implements BeanFactoryPostProcessor {
 			+ " %2$s chosen%3$s(LockTemplate locks) { return new %2$s(locks, \"%4$s\"); } If the other bean remains and"
 			+ " does not decorate yours, add @Primary to yours. If that bean is primary itself, exclude its"
 			+ " auto-configuration instead.";
-
-	private final Class<?> type;
-
-	private final Class<?> adapter;
-
-	private final Class<?> configuration;
-
-	private final String property;
-
-	/**
-	 * Creates the check of one adapter.
-	 * @param type the interface that both beans implement
-	 * @param adapter the class of the adapter, after which its bean is named
-	 * @param configuration the auto-configuration of the adapter
-	 * @param property the name of the adapter's properties, and its default lock name
-	 */
-	public AdapterChoice(Class<?> type, Class<?> adapter, Class<?> configuration, String property) {
-		this.type = type;
-		this.adapter = adapter;
-		this.configuration = configuration;
-		this.property = property;
-	}
 
 	@Override
 	public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {

@@ -8,9 +8,9 @@ import java.util.stream.Stream;
 
 import io.distributedlock.boot.autoconfigure.properties.Times;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
-import io.distributedlock.spring.aop.DeclaredLock;
 import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
 import io.distributedlock.spring.audit.JobChecks;
+import io.distributedlock.spring.method.LockOperation;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.scheduling.config.CronTask;
@@ -29,7 +29,7 @@ final class ScheduleRule {
 	}
 
 	static void check(BeanFactory beans, Findings findings) {
-		List<DeclaredLock> locks = beans.getBeanProvider(DefaultDistributedLockAdvisor.class)
+		List<LockOperation> locks = beans.getBeanProvider(DefaultDistributedLockAdvisor.class)
 			.stream()
 			.flatMap((advisor) -> advisor.declaredLocks().stream())
 			.toList();
@@ -38,18 +38,18 @@ final class ScheduleRule {
 			.flatMap((holder) -> holder.getScheduledTasks().stream())
 			.map(ScheduledTask::getTask)
 			.toList();
-		for (DeclaredLock lock : locks) {
+		for (LockOperation lock : locks) {
 			Duration minHold = Objects.requireNonNullElse(lock.settings().minHold(), Duration.ZERO);
 			// A task hides its method, but for the name that Actuator shows too.
 			tasks.stream()
-				.filter((task) -> lock.method().replace('$', '.').startsWith(task.toString().replace('$', '.') + "("))
+				.filter((task) -> lock.location().replace('$', '.').startsWith(task.toString().replace('$', '.') + "("))
 				// A fixed delay begins after the run, so an equal minHold has elapsed by
 				// then.
 				.flatMap((task) -> gaps(task).filter((gap) -> minHold.compareTo(gap) > 0
 						|| (minHold.equals(gap) && !(task instanceof FixedDelayTask))))
 				.min(Comparator.naturalOrder())
 				.ifPresent((gap) -> findings.add(Rule.MIN_HOLD_ABOVE_SCHEDULE, lock.name(),
-						lock.method() + " is scheduled every " + Times.text(gap) + ", but its min-hold is "
+						lock.location() + " is scheduled every " + Times.text(gap) + ", but its min-hold is "
 								+ Times.text(minHold) + ".",
 						"Set " + LockNames.property(lock.name(),
 								"min-hold=" + Times.text(gap.multipliedBy(9).dividedBy(10))) + "."));

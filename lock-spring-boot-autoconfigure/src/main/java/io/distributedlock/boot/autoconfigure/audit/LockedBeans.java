@@ -21,6 +21,7 @@ import io.distributedlock.spring.audit.AuditedBean;
 import io.distributedlock.spring.audit.BeanChecks;
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.audit.LifecycleMethods;
+import io.distributedlock.spring.method.LockOperation;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -97,7 +98,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 			BeanChecks.unlessUnloadable(beanName, () -> {
 				Application declared = describe(List.of(new Candidate(beanName, candidate.type(), null, false)), true);
 				if (LifecycleMethods.hasCallbacks(candidate.type(), definition(candidate))
-						|| (this.started && declared.locks().anyMatch((lock) -> lock.operation().scheduled()))) {
+						|| (this.started && declared.operations().anyMatch(LockOperation::scheduled))) {
 					requireValid(declared);
 				}
 			});
@@ -228,18 +229,18 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 	}
 
 	private @Nullable Class<?> annotatedClass(String beanName) {
-		Class<?> type = targetClass(beanName);
+		Class<?> type = targetClass(this.beanFactory, beanName);
 		return (type == null || ScopedObject.class.isAssignableFrom(type) || LockAnnotations.elements(type).isEmpty())
 				? null : type;
 	}
 
-	private @Nullable Class<?> targetClass(String beanName) {
+	public static @Nullable Class<?> targetClass(ConfigurableListableBeanFactory beanFactory, String beanName) {
 		try {
-			Class<?> type = AutoProxyUtils.determineTargetClass(this.beanFactory, beanName);
+			Class<?> type = AutoProxyUtils.determineTargetClass(beanFactory, beanName);
 			return (type != null) ? ClassUtils.getUserClass(type) : null;
 		}
 		catch (RuntimeException | LinkageError ex) {
-			logger.debug("The class of bean '{}' cannot be determined, so the bean is not checked for @DistributedLock",
+			logger.debug("The class of bean '{}' cannot be determined, so the bean is not checked for lock annotations",
 					beanName, ex);
 			return null;
 		}
@@ -279,8 +280,8 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		boolean hidden = !bean.proxied() && !(bean.instance() instanceof Advised) && definition != null
 				&& definition.hasAttribute(AutoProxyUtils.ORIGINAL_TARGET_CLASS_ATTRIBUTE);
 		return new AuditedBean(bean.name(), bean.type(), definition, hidden ? null : bean.instance(), bean.proxied(),
-				LockAnnotations.elements(bean.type()), locked.locks(), locked.hasErrors(),
-				this.injectedEarly.contains(bean.name()), unfinished, advisor, this.beanFactory);
+				locked.locks(), locked.hasErrors(), this.injectedEarly.contains(bean.name()), unfinished, advisor,
+				this.beanFactory);
 	}
 
 	private @Nullable BeanDefinition definition(Candidate bean) {

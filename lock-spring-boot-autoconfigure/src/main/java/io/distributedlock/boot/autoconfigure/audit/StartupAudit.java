@@ -79,7 +79,8 @@ public final class StartupAudit implements SmartInitializingSingleton {
 	}
 
 	void checkLater(Application added) {
-		accept(added, this.checks.stream().flatMap((check) -> check.checkLater(added)));
+		accept(added, Stream.concat(checkAnnotations(added).stream(),
+				this.checks.stream().flatMap((check) -> check.checkLater(added))));
 	}
 
 	/**

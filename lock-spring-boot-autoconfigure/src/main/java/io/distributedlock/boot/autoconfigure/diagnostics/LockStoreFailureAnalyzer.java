@@ -22,8 +22,8 @@ final class LockStoreFailureAnalyzer extends AbstractFailureAnalyzer<StoreExcept
 
 	@Override
 	protected FailureAnalysis analyze(Throwable rootFailure, StoreException cause) {
-		@Nullable LockStoreStartException start = findCause(rootFailure, LockStoreStartException.class);
-		String message = (start != null) ? start.getMessage() : cause.getMessage();
+		@Nullable LockStoreSetupException start = findCause(rootFailure, LockStoreSetupException.class);
+		String message = (start != null) ? start.description() : cause.getMessage();
 		return new FailureAnalysis("The lock store cannot be used: " + message,
 				((start != null) ? start.action() : action(cause))
 						+ KnownStore.describeUnknown(this.environment.getProperty("distributed-lock.store"))

@@ -42,7 +42,7 @@ public record LockStoreHelp(String name, String label, String outOfReach, String
 			}
 		}
 		catch (StoreException ex) {
-			throw new LockStoreStartException(this.label,
+			throw new LockStoreSetupException(this.label + " lock store: " + ex.getMessage(),
 					(ex.isRetryable() ? this.outOfReach : this.refused) + " " + doWithout(), ex);
 		}
 		catch (IllegalArgumentException ex) {

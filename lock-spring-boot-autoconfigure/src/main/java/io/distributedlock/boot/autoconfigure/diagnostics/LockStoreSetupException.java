@@ -3,9 +3,9 @@ package io.distributedlock.boot.autoconfigure.diagnostics;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store cannot be made from what is configured.
+ * The setup of locks is wrong, or a configured store cannot be used.
  */
-public final class LockStoreSetupException extends AbstractLockStoreSetupException {
+public final class LockStoreSetupException extends IllegalStateException {
 
 	private static final long serialVersionUID = 1L;
 
@@ -34,13 +34,11 @@ public final class LockStoreSetupException extends AbstractLockStoreSetupExcepti
 		this.action = action;
 	}
 
-	@Override
-	protected String description() {
+	String description() {
 		return this.description;
 	}
 
-	@Override
-	protected String action() {
+	String action() {
 		return this.action;
 	}
 

@@ -6,10 +6,10 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 /**
  * Says what to type when locks cannot be set up with what is configured.
  */
-final class LockStoreSetupFailureAnalyzer extends AbstractFailureAnalyzer<AbstractLockStoreSetupException> {
+final class LockStoreSetupFailureAnalyzer extends AbstractFailureAnalyzer<LockStoreSetupException> {
 
 	@Override
-	protected FailureAnalysis analyze(Throwable rootFailure, AbstractLockStoreSetupException cause) {
+	protected FailureAnalysis analyze(Throwable rootFailure, LockStoreSetupException cause) {
 		return new FailureAnalysis(cause.description(), cause.action(), cause);
 	}
 

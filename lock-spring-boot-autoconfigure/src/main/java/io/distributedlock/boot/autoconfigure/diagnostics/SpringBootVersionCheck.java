@@ -29,13 +29,15 @@ final class SpringBootVersionCheck implements ApplicationListener<ApplicationEnv
 		String[] parts = version.split("\\.");
 		int major = Integer.parseInt(parts[0]);
 		int minor = Integer.parseInt(parts[1]);
+		String problem = "The io.distributedlock artifacts on the classpath are not compatible with Spring Boot "
+				+ version + ".";
 		if (major < 3 || (major == 3 && minor < 5)) {
-			throw new UnsupportedSpringBootException(version,
+			throw new LockStoreSetupException(problem,
 					"Upgrade Spring Boot. Use version 3.5 with lock-spring-boot-3-starter, or 4.0 and later with"
 							+ " lock-spring-boot-starter.");
 		}
 		if (major == 3 && !forBoot3) {
-			throw new UnsupportedSpringBootException(version,
+			throw new LockStoreSetupException(problem,
 					"Spring Boot 3 requires separate starters."
 							+ " Replace lock-spring-boot-starter with lock-spring-boot-3-starter, and"
 							+ " lock-spring-boot-starter-jdbc with lock-spring-boot-3-starter-jdbc. For etcd and"
@@ -43,7 +45,7 @@ final class SpringBootVersionCheck implements ApplicationListener<ApplicationEnv
 							+ " io.distributedlock:lock-spring-boot-3-autoconfigure.");
 		}
 		if (major > 3 && forBoot3) {
-			throw new UnsupportedSpringBootException(version,
+			throw new LockStoreSetupException(problem,
 					"lock-spring-boot-3-starter is for Spring Boot 3. Replace it with"
 							+ " lock-spring-boot-starter, and"
 							+ " lock-spring-boot-3-starter-jdbc with lock-spring-boot-starter-jdbc."

@@ -15,14 +15,10 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 /**
  * Fails the startup of an application that declares a {@link LockTenantResolver} and a
  * custom {@link LockTemplate} that ignores it, because its tenants would share all locks.
+ *
+ * @param beanFactory the bean factory
  */
-public final class TenantResolverCheck implements StartupCheck {
-
-	private final ConfigurableListableBeanFactory beanFactory;
-
-	public TenantResolverCheck(ConfigurableListableBeanFactory beanFactory) {
-		this.beanFactory = beanFactory;
-	}
+public record TenantResolverCheck(ConfigurableListableBeanFactory beanFactory) implements StartupCheck {
 
 	@Override
 	public Stream<Finding> check(Application application) {

@@ -7,6 +7,7 @@ import io.distributedlock.boot.autoconfigure.LockInstanceId;
 import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreHelp;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockStore;
+import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
 import io.distributedlock.store.etcd.EtcdLockStore;
 import io.etcd.jetcd.Client;
 
@@ -19,7 +20,6 @@ import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Lazy;
 
 /**
@@ -41,7 +41,7 @@ public final class EtcdLockStoreAutoConfiguration {
 	private static final int RE_CHECKS_OF_QUEUE_ENTRY = 3;
 
 	@Bean
-	@Conditional(OnEtcdEndpointsCondition.class)
+	@ConditionalOnLockSwitches(lists = "etcd.endpoints")
 	@ConditionalOnMissingBean(EtcdConnectionDetails.class)
 	PropertiesEtcdConnectionDetails etcdConnectionDetails(EtcdLockProperties properties,
 			ObjectProvider<SslBundles> sslBundles) {

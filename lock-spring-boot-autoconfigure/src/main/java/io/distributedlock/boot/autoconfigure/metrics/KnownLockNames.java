@@ -5,8 +5,8 @@ import java.util.List;
 import io.distributedlock.boot.autoconfigure.adapter.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
-import io.distributedlock.spring.aop.DeclaredLock;
 import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.method.LockOperation;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.ObjectProvider;
@@ -34,7 +34,7 @@ final class KnownLockNames implements ApplicationListener<ContextRefreshedEvent>
 	@Override
 	public void onApplicationEvent(ContextRefreshedEvent event) {
 		ApplicationContext context = event.getApplicationContext();
-		List<DeclaredLock> declared = context.getBeanProvider(DefaultDistributedLockAdvisor.class)
+		List<LockOperation> declared = context.getBeanProvider(DefaultDistributedLockAdvisor.class)
 			.stream()
 			.flatMap((advisor) -> advisor.declaredLocks().stream())
 			.toList();

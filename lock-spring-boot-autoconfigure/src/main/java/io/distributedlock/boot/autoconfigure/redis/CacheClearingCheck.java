@@ -21,16 +21,10 @@ import org.springframework.util.PatternMatchUtils;
  */
 final class CacheClearingCheck extends RedisStoreCheck {
 
-	private final ConfigurableListableBeanFactory beans;
-
-	private final DistributedLockProperties properties;
-
 	private volatile @Nullable LockConnection locks;
 
 	CacheClearingCheck(ConfigurableListableBeanFactory beans, DistributedLockProperties properties) {
 		super(beans, properties);
-		this.beans = beans;
-		this.properties = properties;
 	}
 
 	static boolean isCacheSupportPresent(@Nullable ClassLoader classLoader) {

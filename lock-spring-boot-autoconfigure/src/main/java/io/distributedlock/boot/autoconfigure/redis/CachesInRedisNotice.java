@@ -3,12 +3,15 @@ package io.distributedlock.boot.autoconfigure.redis;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
+import io.distributedlock.spring.audit.Application;
+import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.audit.StartupCheck;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
@@ -16,8 +19,11 @@ import org.springframework.util.ClassUtils;
  * Tells of caches that are in Redis although nobody has said so: Spring Boot prefers
  * Redis to caches within the JVM as soon as there is a connection to it, be it for locks
  * alone.
+ *
+ * @param beans the bean factory
+ * @param environment the environment
  */
-final class CachesInRedisNotice implements SmartInitializingSingleton {
+record CachesInRedisNotice(BeanFactory beans, Environment environment) implements StartupCheck {
 
 	private static final Logger logger = LoggerFactory.getLogger(CachesInRedisNotice.class);
 
@@ -30,21 +36,16 @@ final class CachesInRedisNotice implements SmartInitializingSingleton {
 	private static final Map<String, String> PASSED_OVER = Map.of("com.github.benmanes.caffeine.cache.Caffeine",
 			"caffeine", "org.cache2k.extra.spring.SpringCache2kCacheManager", "cache2k");
 
-	private final BeanFactory beans;
-
-	private final Environment environment;
-
-	CachesInRedisNotice(BeanFactory beans, Environment environment) {
-		this.beans = beans;
-		this.environment = environment;
+	@Override
+	public Stream<Finding> check(Application application) {
+		if (!this.environment.containsProperty("spring.cache.type")
+				&& CHOICE_OF_REDIS.stream().anyMatch(this.beans::containsBean)) {
+			log();
+		}
+		return Stream.empty();
 	}
 
-	@Override
-	public void afterSingletonsInstantiated() {
-		if (this.environment.containsProperty("spring.cache.type")
-				|| CHOICE_OF_REDIS.stream().noneMatch(this.beans::containsBean)) {
-			return;
-		}
+	private static void log() {
 		ClassLoader classLoader = CachesInRedisNotice.class.getClassLoader();
 		Optional<String> local = PASSED_OVER.entrySet()
 			.stream()

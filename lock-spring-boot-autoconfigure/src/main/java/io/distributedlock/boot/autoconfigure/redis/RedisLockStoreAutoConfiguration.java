@@ -65,7 +65,6 @@ public final class RedisLockStoreAutoConfiguration {
 	}
 
 	@Bean
-	@Lazy(false)
 	static CachesInRedisNotice cachesInRedisNotice(BeanFactory beanFactory, Environment environment) {
 		return new CachesInRedisNotice(beanFactory, environment);
 	}

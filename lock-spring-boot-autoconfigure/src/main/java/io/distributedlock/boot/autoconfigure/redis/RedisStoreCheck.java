@@ -5,7 +5,7 @@ import io.distributedlock.boot.autoconfigure.properties.DistributedLockPropertie
 import io.distributedlock.spring.audit.Application;
 import io.distributedlock.spring.audit.StartupCheck;
 
-import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
  * A startup check of the Redis store.
@@ -14,11 +14,11 @@ abstract class RedisStoreCheck implements StartupCheck {
 
 	private static final String STORE = "redis";
 
-	private final BeanFactory beans;
+	final ConfigurableListableBeanFactory beans;
 
-	private final DistributedLockProperties properties;
+	final DistributedLockProperties properties;
 
-	RedisStoreCheck(BeanFactory beans, DistributedLockProperties properties) {
+	RedisStoreCheck(ConfigurableListableBeanFactory beans, DistributedLockProperties properties) {
 		this.beans = beans;
 		this.properties = properties;
 	}
@@ -31,7 +31,7 @@ abstract class RedisStoreCheck implements StartupCheck {
 		}
 		return inspector.stores().indexOf(STORE) == 0
 				|| this.properties.locks().values().stream().anyMatch((lock) -> STORE.equalsIgnoreCase(lock.store()))
-				|| application.locks().anyMatch((lock) -> STORE.equalsIgnoreCase(lock.operation().settings().store()))
+				|| application.operations().anyMatch((lock) -> STORE.equalsIgnoreCase(lock.settings().store()))
 				|| inspector.settingsInForce().values().stream().anyMatch((lock) -> STORE.equals(lock.store()));
 	}
 

@@ -5,6 +5,7 @@ import java.util.stream.Stream;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.spring.audit.Application;
 import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.method.LockOperation;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -19,34 +20,28 @@ final class RedissonNameMapperCheck extends RedisStoreCheck {
 
 	private static final String CLIENT = "org.redisson.api.RedissonClient";
 
-	private final ConfigurableListableBeanFactory beans;
-
 	private final Environment environment;
 
 	private final RedissonNameMappers mappers;
 
-	private final boolean enabled;
-
 	RedissonNameMapperCheck(ConfigurableListableBeanFactory beans, DistributedLockProperties properties,
 			Environment environment, RedissonNameMappers mappers) {
 		super(beans, properties);
-		this.beans = beans;
 		this.mappers = mappers;
 		this.environment = environment;
-		this.enabled = properties.enabled();
 	}
 
 	@Override
 	public Stream<Finding> check(Application application) {
 		ClassLoader loader = this.beans.getBeanClassLoader();
-		if (!this.enabled || this.environment.containsProperty(RedissonNameMappers.PREFIX)
+		if (!this.properties.enabled() || this.environment.containsProperty(RedissonNameMappers.PREFIX)
 				|| !ClassUtils.isPresent(CLIENT, loader)) {
 			return Stream.empty();
 		}
 		return Stream.of(this.beans.getBeanNamesForType(ClassUtils.resolveClassName(CLIENT, loader), false, false))
 			.filter((name) -> isStoreUsed(application)
 					&& !nameMappers(call(this.beans.getBean(name), "getConfig")).allMatch((mapper) -> this.mappers
-						.watch(name, mapper, application.locks().map((lock) -> lock.operation().name()))))
+						.watch(name, mapper, application.operations().map(LockOperation::name))))
 			.map((name) -> Finding.setup(name, RedissonNameMappers.problem(name), RedissonNameMappers.ACTION));
 	}
 

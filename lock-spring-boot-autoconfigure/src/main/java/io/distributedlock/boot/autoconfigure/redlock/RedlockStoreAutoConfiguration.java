@@ -5,6 +5,7 @@ import io.distributedlock.boot.autoconfigure.LockInstanceId;
 import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreHelp;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockStore;
+import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
 import io.distributedlock.store.redis.RedlockLockStore;
 
 import org.springframework.beans.factory.ObjectProvider;
@@ -17,7 +18,6 @@ import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
@@ -39,7 +39,7 @@ public final class RedlockStoreAutoConfiguration {
 			"Correct the problem that is described above (see distributed-lock.redlock.*).");
 
 	@Bean
-	@Conditional(OnRedlockNodesCondition.class)
+	@ConditionalOnLockSwitches(lists = "redlock.nodes")
 	@ConditionalOnMissingBean(RedlockConnectionDetails.class)
 	PropertiesRedlockConnectionDetails redlockConnectionDetails(RedlockProperties properties,
 			ObjectProvider<SslBundles> sslBundles) {

@@ -11,8 +11,8 @@ import io.distributedlock.boot.autoconfigure.properties.Times;
 import io.distributedlock.boot.autoconfigure.shedlock.ShedLockProperties;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.engine.LockEngine;
-import io.distributedlock.spring.aop.DeclaredLock;
 import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.method.LockOperation;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.BeanFactory;
@@ -41,7 +41,7 @@ public final class Remedies {
 			.stream()
 			.flatMap((advisor) -> advisor.declaredLocks().stream())
 			.filter((lock) -> lock.name().equals(name))
-			.map(DeclaredLock::settings)
+			.map(LockOperation::settings)
 			.toList();
 		boolean adaptive = this.properties.entryFor(name)
 			.map(DistributedLockProperties.Lock::adaptiveTtl)

@@ -2,18 +2,16 @@ package io.distributedlock.boot.autoconfigure.server;
 
 import java.lang.annotation.Annotation;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.spelling.LockValues;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.context.EnvironmentAware;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.Environment;
 
 /**
@@ -21,44 +19,17 @@ import org.springframework.core.env.Environment;
  * makes none of its own beside a bean that anybody can ask for, and nothing would tell
  * that its properties are ignored. Runs before any bean is made, so that no table is
  * migrated in the wrong place.
+ *
+ * @param type type of the bean
+ * @param mark what marks one for locks
+ * @param properties those of Spring Boot's own bean that say where its server is
+ * @param user type of a bean that Spring Boot makes if it knows which one to use
+ * @param users who would use the bean as well
  */
-public final class MarkedBeanCheck implements BeanFactoryPostProcessor, EnvironmentAware {
+public record MarkedBeanCheck(Class<?> type, Class<? extends Annotation> mark, List<String> properties, Class<?> user,
+		String users) implements BeanFactoryPostProcessor {
 
 	private static final Logger logger = LoggerFactory.getLogger(MarkedBeanCheck.class);
-
-	private final Class<?> type;
-
-	private final Class<? extends Annotation> mark;
-
-	private final List<String> properties;
-
-	private final Class<?> user;
-
-	private final String users;
-
-	private @Nullable Environment environment;
-
-	/**
-	 * Makes the check.
-	 * @param type type of the bean
-	 * @param mark what marks one for locks
-	 * @param properties those of Spring Boot's own bean that say where its server is
-	 * @param user type of a bean that Spring Boot makes if it knows which one to use
-	 * @param users who would use the bean as well
-	 */
-	public MarkedBeanCheck(Class<?> type, Class<? extends Annotation> mark, List<String> properties, Class<?> user,
-			String users) {
-		this.type = type;
-		this.mark = mark;
-		this.properties = List.copyOf(properties);
-		this.user = user;
-		this.users = users;
-	}
-
-	@Override
-	public void setEnvironment(Environment environment) {
-		this.environment = environment;
-	}
 
 	@Override
 	public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
@@ -75,7 +46,8 @@ public final class MarkedBeanCheck implements BeanFactoryPostProcessor, Environm
 			return;
 		}
 		if (open.size() == 1) {
-			refuseIfMeantForLocks(marked.get());
+			refuseIfMeantForLocks(marked.get(),
+					beans.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class));
 		}
 		else if (open.size() == 2 && beans.getBeanNamesForType(this.user, true, false).length == 0) {
 			logger.warn("{} is one of two candidates, so Spring Boot uses neither and does not create a {}. {}",
@@ -83,9 +55,9 @@ public final class MarkedBeanCheck implements BeanFactoryPostProcessor, Environm
 		}
 	}
 
-	private void refuseIfMeantForLocks(ServerBean bean) {
+	private void refuseIfMeantForLocks(ServerBean bean, Environment environment) {
 		this.properties.stream()
-			.filter((property) -> LockValues.hasElements(Objects.requireNonNull(this.environment), property))
+			.filter((property) -> LockValues.hasElements(environment, property))
 			.findFirst()
 			.ifPresent((property) -> {
 				throw new LockStoreSetupException(

@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
+import io.distributedlock.boot.autoconfigure.audit.LockedBeans;
 import net.javacrumbs.shedlock.core.LockConfigurationExtractor;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
@@ -13,14 +14,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /**
@@ -60,27 +59,16 @@ final class SchedulerLocks {
 	private static Set<String> find(ConfigurableListableBeanFactory beanFactory, Predicate<SchedulerLock> filter) {
 		Set<String> found = new TreeSet<>();
 		for (String name : beanFactory.getBeanNamesForType(Object.class, true, false)) {
-			Class<?> type = type(beanFactory, name);
+			Class<?> type = LockedBeans.targetClass(beanFactory, name);
 			if (type != null && AnnotationUtils.isCandidateClass(type, SchedulerLock.class)) {
 				for (Map.Entry<Method, SchedulerLock> job : jobs(type).entrySet()) {
 					if (filter.test(job.getValue())) {
-						found.add(ClassUtils.getUserClass(type).getName() + "." + job.getKey().getName());
+						found.add(type.getName() + "." + job.getKey().getName());
 					}
 				}
 			}
 		}
 		return found;
-	}
-
-	private static @Nullable Class<?> type(ConfigurableListableBeanFactory beanFactory, String name) {
-		try {
-			return AutoProxyUtils.determineTargetClass(beanFactory, name);
-		}
-		catch (RuntimeException | LinkageError ex) {
-			logger.debug("The class of bean '{}' could not be determined, so it is not checked for @SchedulerLock",
-					name, ex);
-			return null;
-		}
 	}
 
 	private static Map<Method, SchedulerLock> jobs(Class<?> type) {

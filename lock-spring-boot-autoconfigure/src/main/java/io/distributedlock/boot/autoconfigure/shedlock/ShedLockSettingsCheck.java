@@ -21,26 +21,18 @@ import org.springframework.util.ClassUtils;
 /**
  * Looks, when all beans are there, for settings of ShedLock's locks that cannot work with
  * a job, or have no effect since ShedLock itself says how long a lock lasts.
+ *
+ * @param properties the configuration
+ * @param name the name of ShedLock's locks
+ * @param beanFactory the bean factory
  */
-final class ShedLockSettingsCheck implements StartupCheck {
+record ShedLockSettingsCheck(DistributedLockProperties properties, String name,
+		ConfigurableListableBeanFactory beanFactory) implements StartupCheck {
 
 	private static final Logger logger = LoggerFactory.getLogger(ShedLockSettingsCheck.class);
 
 	private static final boolean ANNOTATIONS_PRESENT = ClassUtils.isPresent(
 			"net.javacrumbs.shedlock.spring.annotation.SchedulerLock", ShedLockSettingsCheck.class.getClassLoader());
-
-	private final DistributedLockProperties properties;
-
-	private final String name;
-
-	private final ConfigurableListableBeanFactory beanFactory;
-
-	ShedLockSettingsCheck(DistributedLockProperties properties, String name,
-			ConfigurableListableBeanFactory beanFactory) {
-		this.properties = properties;
-		this.name = name;
-		this.beanFactory = beanFactory;
-	}
 
 	@Override
 	public Stream<Finding> check(Application application) {

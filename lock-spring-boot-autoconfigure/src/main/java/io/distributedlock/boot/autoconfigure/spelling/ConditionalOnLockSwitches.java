@@ -11,7 +11,7 @@ import org.springframework.context.annotation.Conditional;
  * Matches if all the given properties below {@code distributed-lock} are true. Unlike
  * {@code @ConditionalOnProperty}, it reads a value in the same way as the binding does.
  */
-@Target(ElementType.TYPE)
+@Target({ ElementType.TYPE, ElementType.METHOD })
 @Retention(RetentionPolicy.RUNTIME)
 @Conditional(OnLockSwitchesCondition.class)
 public @interface ConditionalOnLockSwitches {
@@ -19,5 +19,8 @@ public @interface ConditionalOnLockSwitches {
 	String[] onByDefault() default {};
 
 	String[] offByDefault() default {};
+
+	/** Lists, which count as true if they have elements. */
+	String[] lists() default {};
 
 }

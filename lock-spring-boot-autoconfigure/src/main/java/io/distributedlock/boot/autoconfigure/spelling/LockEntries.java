@@ -10,8 +10,6 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-import org.jspecify.annotations.Nullable;
-
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -33,31 +31,19 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
  * with each other, so that locks with similar names can have different settings.
  *
  * @param <T> the type that an entry is bound to
+ * @param type that type
+ * @param validator throws an exception if the settings of an entry conflict
+ * @param placeholders resolves the placeholders in values
+ * @param warnings receives the warnings
  */
-final class LockEntries<T> {
+record LockEntries<T>(Class<T> type, Consumer<T> validator, PlaceholdersResolver placeholders,
+		Consumer<String> warnings) {
 
-	static final ConfigurationPropertyName LOCKS = ConfigurationPropertyName.of("distributed-lock.locks");
+	static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("distributed-lock");
+
+	static final ConfigurationPropertyName LOCKS = ROOT.append("locks");
 
 	private static final int NAME = LOCKS.getNumberOfElements();
-
-	private final Class<T> type;
-
-	private final Consumer<T> validator;
-
-	private final PlaceholdersResolver placeholders;
-
-	private final Consumer<String> warnings;
-
-	LockEntries(Class<T> type, Consumer<T> validator, PlaceholdersResolver placeholders, Consumer<String> warnings) {
-		this.type = type;
-		this.validator = validator;
-		this.placeholders = placeholders;
-		this.warnings = warnings;
-	}
-
-	boolean isEntryType(@Nullable Class<?> candidate) {
-		return this.type == candidate;
-	}
 
 	/**
 	 * Returns the entries, each with the settings of all its spellings.

@@ -37,8 +37,11 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
  * for each property that there is. That it was meant to be one is guessed, and an
  * application does not choose all of its variables (Kubernetes makes some for each
  * service). So what resembles nothing passes, and nothing fails the start.
+ *
+ * @param environment the environment
+ * @param known the properties of this library
  */
-final class LockEnvironmentCheck {
+record LockEnvironmentCheck(ConfigurableEnvironment environment, PropertyTree known) {
 
 	private static final Logger logger = LoggerFactory.getLogger(LockEnvironmentCheck.class);
 
@@ -47,23 +50,8 @@ final class LockEnvironmentCheck {
 	private static final Pattern MADE_BY_KUBERNETES = Pattern
 		.compile(".*_(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_\\d+_(TCP|UDP|SCTP)(_.*)?)?)");
 
-	private static final String ROOT_VARIABLE = "DISTRIBUTEDLOCK_";
-
-	private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("distributed-lock");
-
-	private static final ConfigurationPropertyName LOCKS = ROOT.append("locks");
-
 	// What stands for the name of a lock where any will do.
 	private static final String ANY = "any";
-
-	private final ConfigurableEnvironment environment;
-
-	private final PropertyTree known;
-
-	LockEnvironmentCheck(ConfigurableEnvironment environment, PropertyTree known) {
-		this.environment = environment;
-		this.known = known;
-	}
 
 	void check() {
 		for (ConfigurationPropertySource source : ConfigurationPropertySources
@@ -93,7 +81,7 @@ final class LockEnvironmentCheck {
 	 */
 	private Set<String> used(ConfigurationPropertySource source, Set<String> candidates) {
 		Set<String> used = new LinkedHashSet<>();
-		for (ConfigurationPropertyName name : this.known.below(ROOT, namesOfLocks())) {
+		for (ConfigurationPropertyName name : this.known.below(LockEntries.ROOT, namesOfLocks())) {
 			ConfigurationProperty property = source.getConfigurationProperty(name);
 			if (property != null && property.getOrigin() instanceof PropertySourceOrigin origin) {
 				String asked = origin.getPropertyName();
@@ -103,9 +91,11 @@ final class LockEnvironmentCheck {
 					.forEach(used::add);
 			}
 		}
-		for (ConfigurationPropertyName open : this.known.openBelow(ROOT, List.of(ANY))) {
-			String letters = letters(open.toString());
-			candidates.stream().filter((candidate) -> letters(candidate).startsWith(letters)).forEach(used::add);
+		for (ConfigurationPropertyName open : this.known.openBelow(LockEntries.ROOT, List.of(ANY))) {
+			String letters = LockNames.canonical(open.toString());
+			candidates.stream()
+				.filter((candidate) -> LockNames.canonical(candidate).startsWith(letters))
+				.forEach(used::add);
 		}
 		return used;
 	}
@@ -113,7 +103,7 @@ final class LockEnvironmentCheck {
 	private Collection<String> namesOfLocks() {
 		try {
 			return Binder.get(this.environment)
-				.bind(LOCKS, Bindable.mapOf(String.class, Object.class))
+				.bind(LockEntries.LOCKS, Bindable.mapOf(String.class, Object.class))
 				.map(Map::keySet)
 				.orElse(Set.of());
 		}
@@ -127,37 +117,35 @@ final class LockEnvironmentCheck {
 	private void warn(String variable) {
 		String[] words = PREFIX.matcher(variable).replaceFirst("").split("_");
 		boolean ofOneLock = words.length > 2 && words[0].equalsIgnoreCase("locks");
-		String meant = ofOneLock ? nearestOfLock(words) : nearest(letters(String.join("", words)));
+		String meant = ofOneLock ? nearestOfLock(words) : nearest(LockNames.canonical(String.join("", words)));
 		if (meant != null) {
 			logger.warn("The environment variable {} has no effect. Did you mean {}?", Printable.of(variable), meant);
 		}
 		else if (ofOneLock || Suggestions.among(propertiesOfLock(), String.join("", words)).isPresent()) {
-			logger.warn(
-					"The environment variable {} has no effect. Write the lock name and"
-							+ " the property name without dashes, dots or underscores, for"
-							+ " example {}LOCKS_STOCK_TTL for the lock 'stock'.",
-					Printable.of(variable), ROOT_VARIABLE);
+			logger.warn("The environment variable {} has no effect. Write the lock name and"
+					+ " the property name without dashes, dots or underscores, for"
+					+ " example DISTRIBUTEDLOCK_LOCKS_STOCK_TTL for the lock 'stock'.", Printable.of(variable));
 		}
 	}
 
 	private @Nullable String nearest(String letters) {
-		List<String> names = this.known.below(ROOT, List.of())
+		List<String> names = this.known.below(LockEntries.ROOT, List.of())
 			.stream()
 			.map((name) -> name.subName(1).toString())
 			.toList();
 		return names.stream()
-			.filter((name) -> letters(name).equals(letters + "enabled"))
+			.filter((name) -> LockNames.canonical(name).equals(letters + "enabled"))
 			.findFirst()
 			.or(() -> Suggestions.among(names, letters))
-			.map((name) -> variable(ROOT.append(name)))
+			.map((name) -> variable(LockEntries.ROOT.append(name)))
 			.orElse(null);
 	}
 
 	private List<String> propertiesOfLock() {
-		return this.known.below(ROOT, List.of(ANY))
+		return this.known.below(LockEntries.ROOT, List.of(ANY))
 			.stream()
-			.filter(LOCKS::isAncestorOf)
-			.map((name) -> name.subName(LOCKS.getNumberOfElements() + 1).toString())
+			.filter(LockEntries.LOCKS::isAncestorOf)
+			.map((name) -> name.subName(LockEntries.LOCKS.getNumberOfElements() + 1).toString())
 			.toList();
 	}
 
@@ -167,11 +155,11 @@ final class LockEnvironmentCheck {
 	private @Nullable String nearestOfLock(String[] words) {
 		List<String> properties = propertiesOfLock();
 		for (int end = 2; end < words.length; end++) {
-			String lock = letters(String.join("", List.of(words).subList(1, end)));
-			String rest = letters(String.join("", List.of(words).subList(end, words.length)));
+			String lock = LockNames.canonical(String.join("", List.of(words).subList(1, end)));
+			String rest = LockNames.canonical(String.join("", List.of(words).subList(end, words.length)));
 			Optional<String> meant = Suggestions.among(properties, rest);
 			if (meant.isPresent()) {
-				return variable(LOCKS.append(lock).append(meant.get()));
+				return variable(LockEntries.LOCKS.append(lock).append(meant.get()));
 			}
 		}
 		return null;
@@ -184,10 +172,6 @@ final class LockEnvironmentCheck {
 			variable.append((i > 0) ? "_" : "").append(name.getElement(i, Form.UNIFORM).toUpperCase(Locale.ROOT));
 		}
 		return variable.toString();
-	}
-
-	private static String letters(String name) {
-		return name.replaceAll("[^A-Za-z0-9]", "").toLowerCase(Locale.ROOT);
 	}
 
 }

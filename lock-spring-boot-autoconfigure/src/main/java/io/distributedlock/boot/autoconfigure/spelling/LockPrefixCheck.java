@@ -20,25 +20,13 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
  * <p>
  * Another library may own such a prefix. A prefix is therefore reported only if no bean
  * is bound to it, and if at least half of its properties exist in this library.
+ *
+ * @param known the properties of this library
+ * @param isBound tests whether a bean of the application is bound to a property
  */
-final class LockPrefixCheck {
-
-	private static final ConfigurationPropertyName ROOT = LockEntries.LOCKS.getParent();
+record LockPrefixCheck(PropertyTree known, Predicate<ConfigurationPropertyName> isBound) {
 
 	private static final String ROOT_LETTERS = "distributedlock";
-
-	private final PropertyTree known;
-
-	private final Predicate<ConfigurationPropertyName> isBound;
-
-	/**
-	 * Creates the check.
-	 * @param isBound tests whether a bean of the application is bound to a property
-	 */
-	LockPrefixCheck(PropertyTree known, Predicate<ConfigurationPropertyName> isBound) {
-		this.known = known;
-		this.isBound = isBound;
-	}
 
 	/** Returns a warning for each property with a misspelt prefix. */
 	List<String> check(IterableConfigurationPropertySource source) {
@@ -67,7 +55,7 @@ final class LockPrefixCheck {
 	private static @Nullable ConfigurationPropertyName misspeltPrefix(ConfigurationPropertyName name,
 			boolean variable) {
 		int elements = name.getNumberOfElements();
-		if (elements < 2 || ROOT.isAncestorOf(name)) {
+		if (elements < 2 || LockEntries.ROOT.isAncestorOf(name)) {
 			return null;
 		}
 		int start = name.getElement(0, Form.UNIFORM).equals("spring") ? 1 : 0;
@@ -84,22 +72,24 @@ final class LockPrefixCheck {
 
 	private Optional<ConfigurationPropertyName> meant(ConfigurationPropertyName rest, boolean variable) {
 		if (this.known.isValue(rest, 0)) {
-			return Optional.of(ROOT.append(rest));
+			return Optional.of(LockEntries.ROOT.append(rest));
 		}
 		// In a variable, an underscore may also stand for a dash.
-		return !variable ? Optional.empty() : this.known
-			.below(ROOT, (rest.getNumberOfElements() > 1) ? List.of(rest.getElement(1, Form.UNIFORM)) : List.of())
-			.stream()
-			.filter((name) -> LockNames.matches(name.subName(1).toString(), rest.toString()))
-			.findFirst();
+		return !variable ? Optional.empty()
+				: this.known
+					.below(LockEntries.ROOT,
+							(rest.getNumberOfElements() > 1) ? List.of(rest.getElement(1, Form.UNIFORM)) : List.of())
+					.stream()
+					.filter((name) -> LockNames.matches(name.subName(1).toString(), rest.toString()))
+					.findFirst();
 	}
 
 	private static String warning(ConfigurationPropertyName name, ConfigurationPropertyName meant, boolean variable) {
 		return variable
 				? "The environment variable " + LockEnvironmentCheck.variable(name) + " has no effect. Did you mean "
 						+ LockEnvironmentCheck.variable(meant) + "?"
-				: "The property '" + name + "' is ignored, because the prefix is '" + ROOT + "'. Did you mean '" + meant
-						+ "'?";
+				: "The property '" + name + "' is ignored, because the prefix is '" + LockEntries.ROOT
+						+ "'. Did you mean '" + meant + "'?";
 	}
 
 }

@@ -33,8 +33,6 @@ public final class LockPropertiesBinding implements ConfigurationPropertiesBindH
 
 	private static final Logger logger = LoggerFactory.getLogger(LockPropertiesBinding.class);
 
-	private static final ConfigurationPropertyName ROOT = LockEntries.LOCKS.getParent();
-
 	// The ZooKeeper namespace and the JDBC table reject quotes.
 	private static final Pattern SEPARATES_LOCKS = Pattern
 		.compile("distributed-lock\\.((redis|redlock|etcd)\\.prefix|(shedlock|integration|cache)\\.names?)");
@@ -57,7 +55,7 @@ public final class LockPropertiesBinding implements ConfigurationPropertiesBindH
 
 	@Override
 	public BindHandler apply(BindHandler parent) {
-		return new AbstractBindHandler(new LockValues(parent, ROOT)) {
+		return new AbstractBindHandler(new LockValues(parent, LockEntries.ROOT)) {
 
 			@Override
 			public @Nullable Object onSuccess(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
@@ -66,7 +64,7 @@ public final class LockPropertiesBinding implements ConfigurationPropertiesBindH
 				checkUnit(name, context, result);
 				checkQuotes(name, result);
 				if (name.equals(LockEntries.LOCKS) && result instanceof Map<?, ?> map
-						&& LockPropertiesBinding.this.entries.isEntryType(target.getType().asMap().resolveGeneric(1))) {
+						&& LockPropertiesBinding.this.entries.type() == target.getType().asMap().resolveGeneric(1)) {
 					bound = LockPropertiesBinding.this.entries.combine(map, context.getSources());
 				}
 				return super.onSuccess(name, target, context, bound);
@@ -83,7 +81,8 @@ public final class LockPropertiesBinding implements ConfigurationPropertiesBindH
 
 	private @Nullable Object checkUnit(ConfigurationPropertyName name, BindContext context, @Nullable Object result) {
 		ConfigurationProperty property = context.getConfigurationProperty();
-		if (property != null && result instanceof Duration duration && !duration.isZero() && ROOT.isAncestorOf(name)) {
+		if (property != null && result instanceof Duration duration && !duration.isZero()
+				&& LockEntries.ROOT.isAncestorOf(name)) {
 			String text = String.valueOf(this.placeholders.resolvePlaceholders(property.getValue())).strip();
 			if (text.matches("\\+?\\d+")) {
 				warn("%1$s is %2$s without a unit, which means %3$d milliseconds (%4$s). Write %2$ss for seconds, or %2$sms"

@@ -6,10 +6,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.spelling.PropertyTree.Unknown;
 import io.distributedlock.text.Printable;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,11 +25,10 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyS
 import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.boot.origin.Origin;
-import org.springframework.context.EnvironmentAware;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.NativeDetector;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
-import org.springframework.core.env.Environment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
@@ -42,14 +42,12 @@ import org.springframework.util.ObjectUtils;
  * {@link LockEnvironmentCheck}. What stands directly below {@code distributed-lock} and
  * resembles nothing may belong to somebody else, and is only warned of. Runs before any
  * bean is made, so that what follows from a misspelt name does not hide it.
+ *
+ * @param properties what the root is bound to
  */
-public final class LockPropertiesCheck implements BeanFactoryPostProcessor, EnvironmentAware {
+public record LockPropertiesCheck(Class<?> properties) implements BeanFactoryPostProcessor {
 
 	private static final Logger logger = LoggerFactory.getLogger(LockPropertiesCheck.class);
-
-	private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("distributed-lock");
-
-	private static final ConfigurationPropertyName LOCKS = ROOT.append("locks");
 
 	private static final Pattern UNBRACKETED_ENTRY = Pattern.compile("(?is)[^.]+\\.locks\\.([^.\\[]+)(?:\\.(.+))?");
 
@@ -66,28 +64,12 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 			Map.entry("redlock", "redlock.RedlockProperties"), Map.entry("shedlock", "shedlock.ShedLockProperties"),
 			Map.entry("zookeeper", "zookeeper.ZooKeeperLockProperties"));
 
-	private final Class<?> properties;
-
-	private @Nullable Environment environment;
-
-	/**
-	 * Makes the check.
-	 * @param properties what the root is bound to
-	 */
-	public LockPropertiesCheck(Class<?> properties) {
-		this.properties = properties;
-	}
-
-	@Override
-	public void setEnvironment(Environment environment) {
-		this.environment = environment;
-	}
-
 	@Override
 	public void postProcessBeanFactory(ConfigurableListableBeanFactory beanFactory) {
 		// Reflection on records would need hints for each of them in a native image.
-		if (this.environment instanceof ConfigurableEnvironment configurable && !NativeDetector.inNativeImage()) {
-			check(configurable, beanFactory);
+		if (!NativeDetector.inNativeImage()) {
+			check(beanFactory.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME,
+					ConfigurableEnvironment.class), beanFactory);
 		}
 	}
 
@@ -100,8 +82,10 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 			if (source instanceof IterableConfigurationPropertySource names) {
 				prefixes.check(names).forEach((warning) -> logger.warn("{}", Printable.of(warning)));
 				if (!(source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource)) {
-					for (ConfigurationPropertyName name : names.stream().filter(ROOT::isAncestorOf).toList()) {
-						known.unknown(name, ROOT.getNumberOfElements())
+					for (ConfigurationPropertyName name : names.stream()
+						.filter(LockEntries.ROOT::isAncestorOf)
+						.toList()) {
+						known.unknown(name, LockEntries.ROOT.getNumberOfElements())
 							.filter((unknown) -> !belongsToOthers(name, beanFactory))
 							.ifPresent((unknown) -> found(name, unknown, describe(name, unknown, names, suggestions),
 									errors));
@@ -112,7 +96,10 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 			}
 		}
 		if (!errors.isEmpty()) {
-			throw new UnknownLockPropertyException(errors.values().stream().map(Printable::of).toList());
+			throw new LockStoreSetupException(
+					errors.values().stream().map(Printable::of).collect(Collectors.joining(System.lineSeparator())),
+					"Correct the names, or remove the properties. Unknown properties have no"
+							+ " effect, so the locks would not behave as configured.");
 		}
 		new LockEnvironmentCheck(environment, known).check();
 	}
@@ -122,7 +109,7 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 	private static void warnOfValueOnGroup(ConfigurationPropertyName name, ConfigurationPropertySource source,
 			PropertyTree known) {
 		ConfigurationProperty property = source.getConfigurationProperty(name);
-		List<String> members = known.members(name, ROOT.getNumberOfElements());
+		List<String> members = known.members(name, LockEntries.ROOT.getNumberOfElements());
 		if (!members.isEmpty() && property != null && !ObjectUtils.isEmpty(property.getValue())) {
 			String toggle = members.contains("enabled")
 					? " To enable or disable the feature, set '" + name + ".enabled'." : "";
@@ -155,11 +142,12 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 		for (String written : properties.getPropertyNames()) {
 			Matcher entry = UNBRACKETED_ENTRY.matcher(written);
 			ConfigurationPropertyName name = entry.matches() ? ConfigurationPropertyName.adapt(written, '.') : null;
-			if (name == null || !LOCKS.isAncestorOf(name)) {
+			if (name == null || !LockEntries.LOCKS.isAncestorOf(name)) {
 				continue;
 			}
 			String lock = LockNames.decoded(entry.group(1));
-			boolean unbindable = errors.containsKey(name) || (LOCKS.isParentOf(name) && !hasSettings(name, environment)
+			boolean unbindable = errors.containsKey(name) || (LockEntries.LOCKS.isParentOf(name)
+					&& !hasSettings(name, environment)
 					&& !environment.resolvePlaceholders(String.valueOf(properties.getProperty(written))).isEmpty());
 			if (entry.group(2) == null && unbindable) {
 				errors.put(name,
@@ -183,7 +171,7 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 
 	private static void found(ConfigurationPropertyName name, Unknown unknown, String problem,
 			Map<ConfigurationPropertyName, String> errors) {
-		if (unknown.index() == ROOT.getNumberOfElements() && unknown.nearest() == null) {
+		if (unknown.index() == LockEntries.ROOT.getNumberOfElements() && unknown.nearest() == null) {
 			logger.warn("{} It is ignored.", Printable.of(problem));
 		}
 		else {
@@ -198,8 +186,10 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 			.orElse("");
 		String problem = "There is no property '" + name + "'" + origin + ".";
 		ConfigurationPropertyName parent = name.chop(unknown.index());
-		if (ROOT.isParentOf(name) && suggestions.exists(LOCKS.append("any").append(name.subName(1)))) {
-			return problem + " It can only be set for one lock, as '" + LOCKS + ".<name>." + name.subName(1) + "'.";
+		if (LockEntries.ROOT.isParentOf(name)
+				&& suggestions.exists(LockEntries.LOCKS.append("any").append(name.subName(1)))) {
+			return problem + " It can only be set for one lock, as '" + LockEntries.LOCKS + ".<name>." + name.subName(1)
+					+ "'.";
 		}
 		Optional<ConfigurationPropertyName> meant = suggestions.forProperty(name);
 		if (meant.isPresent()) {
@@ -209,11 +199,11 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 			return problem + " '" + parent + "' is a single value and has no nested properties.";
 		}
 		String last = name.getLastElement(Form.UNIFORM);
-		boolean dotted = LOCKS.isAncestorOf(name) && unknown.index() < name.getNumberOfElements() - 1
+		boolean dotted = LockEntries.LOCKS.isAncestorOf(name) && unknown.index() < name.getNumberOfElements() - 1
 				&& unknown.candidates().stream().anyMatch((known) -> known.replace("-", "").equals(last));
 		if (dotted) {
-			String lock = name.getParent().subName(LOCKS.getNumberOfElements()).toString();
-			return problem + " If the lock is called '" + lock + "', write '" + LOCKS + "[" + lock + "]."
+			String lock = name.getParent().subName(LockEntries.LOCKS.getNumberOfElements()).toString();
+			return problem + " If the lock is called '" + lock + "', write '" + LockEntries.LOCKS + "[" + lock + "]."
 					+ name.getLastElement(Form.ORIGINAL) + "'; in YAML the key is \"[" + lock + "]\".";
 		}
 		return problem + " The properties under '" + parent + "' are " + String.join(", ", unknown.candidates()) + ".";
@@ -244,8 +234,8 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 	}
 
 	private static boolean isOurs(ConfigurationPropertyName prefix) {
-		return prefix.equals(ROOT)
-				|| (ROOT.isParentOf(prefix) && OTHERS.keySet().stream().map(ROOT::append).anyMatch(prefix::equals));
+		return prefix.equals(LockEntries.ROOT) || (LockEntries.ROOT.isParentOf(prefix)
+				&& OTHERS.keySet().stream().map(LockEntries.ROOT::append).anyMatch(prefix::equals));
 	}
 
 	static PropertyTree known(Class<?> properties) {

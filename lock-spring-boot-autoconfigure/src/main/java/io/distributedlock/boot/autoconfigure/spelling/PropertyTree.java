@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -93,11 +92,7 @@ final class PropertyTree {
 	}
 
 	private static void add(Map<String, Child> children, String name, PropertyTree below) {
-		children.put(uniform(name), new Child(DataObjectPropertyName.toDashedForm(name), below));
-	}
-
-	private static String uniform(String name) {
-		return name.replace("-", "").replace("_", "").toLowerCase(Locale.ROOT);
+		children.put(LockNames.canonical(name), new Child(DataObjectPropertyName.toDashedForm(name), below));
 	}
 
 	/** Returns this tree with one more name. */

@@ -15,10 +15,10 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
  * Finds the property that an unknown name probably stands for. A suggestion always
  * exists, and is either a synonym or differs only by a typing error. A merely similar
  * name is not suggested, because it may mean something else.
+ *
+ * @param known the properties of this library
  */
-final class Suggestions {
-
-	private static final ConfigurationPropertyName ROOT = LockEntries.LOCKS.getParent();
+record Suggestions(PropertyTree known) {
 
 	/**
 	 * The names that Redisson, Lock4j, ShedLock, Spring Integration and similar libraries
@@ -34,15 +34,9 @@ final class Suggestions {
 			List.of("key-prefix", "lock-key-prefix"), "redis.prefix", List.of("key-prefix", "lock-key-prefix"), "table",
 			List.of("table-name"), "needs.critical", List.of("critical"), "needs.survive", List.of("survive"));
 
-	private final PropertyTree known;
-
-	Suggestions(PropertyTree known) {
-		this.known = known;
-	}
-
 	/** Returns the existing property that the name stands for, which may be itself. */
 	Optional<ConfigurationPropertyName> forProperty(ConfigurationPropertyName name) {
-		Unknown unknown = this.known.unknown(name, ROOT.getNumberOfElements()).orElse(null);
+		Unknown unknown = this.known.unknown(name, LockEntries.ROOT.getNumberOfElements()).orElse(null);
 		if (unknown == null) {
 			return Optional.of(name).filter(this::exists);
 		}
@@ -55,7 +49,7 @@ final class Suggestions {
 		Optional<ConfigurationPropertyName> found = renamed.findFirst()
 			.or(() -> LockNames.misspelt(element, unknown.candidates())
 				.flatMap((meant) -> forProperty(parent.append(meant).append(rest))));
-		if (found.isEmpty() && parent.equals(ROOT) && !rest.isEmpty()) {
+		if (found.isEmpty() && parent.equals(LockEntries.ROOT) && !rest.isEmpty()) {
 			// The name of a lock, without "locks".
 			return forProperty(LockEntries.LOCKS.append(name.subName(unknown.index())));
 		}
@@ -64,7 +58,7 @@ final class Suggestions {
 
 	/** Returns whether the name is that of a value, and not of a group of properties. */
 	boolean exists(ConfigurationPropertyName name) {
-		return this.known.isValue(name, ROOT.getNumberOfElements());
+		return this.known.isValue(name, LockEntries.ROOT.getNumberOfElements());
 	}
 
 	/**

@@ -4,16 +4,19 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 import io.distributedlock.DeadlockDetectedException;
 import io.distributedlock.LockException;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.spring.audit.Application;
+import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.audit.StartupCheck;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.ApplicationContext;
 import org.springframework.web.method.ControllerAdviceBean;
 import org.springframework.web.method.annotation.ExceptionHandlerMethodResolver;
@@ -22,7 +25,7 @@ import org.springframework.web.method.annotation.ExceptionHandlerMethodResolver;
  * Logs at startup if a handler of the application for all exceptions takes precedence
  * over the responses of {@link LockProblemDetails}.
  */
-class CatchAllHandlerCheck implements SmartInitializingSingleton {
+class CatchAllHandlerCheck implements StartupCheck {
 
 	private static final Logger logger = LoggerFactory.getLogger(CatchAllHandlerCheck.class);
 
@@ -36,7 +39,7 @@ class CatchAllHandlerCheck implements SmartInitializingSingleton {
 	}
 
 	@Override
-	public void afterSingletonsInstantiated() {
+	public Stream<Finding> check(Application application) {
 		// The advice is sorted by precedence, and the first matching handler applies.
 		List<Class<? extends LockException>> unhandled = new ArrayList<>(EXCEPTIONS);
 		for (ControllerAdviceBean advice : ControllerAdviceBean.findAnnotatedBeans(this.context)) {
@@ -45,6 +48,7 @@ class CatchAllHandlerCheck implements SmartInitializingSingleton {
 				check(type, unhandled);
 			}
 		}
+		return Stream.empty();
 	}
 
 	private void check(Class<?> advice, List<Class<? extends LockException>> unhandled) {

@@ -1,5 +1,6 @@
 package io.distributedlock.boot.autoconfigure.web;
 
+import io.distributedlock.boot.autoconfigure.audit.StartupAuditConfiguration;
 import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
 
 import org.springframework.beans.factory.ObjectProvider;
@@ -13,7 +14,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
 import org.springframework.http.ProblemDetail;
 import org.springframework.web.server.WebExceptionHandler;
@@ -30,6 +31,7 @@ import org.springframework.web.servlet.HandlerExceptionResolver;
 @ConditionalOnClass(ProblemDetail.class)
 @ConditionalOnLockSwitches(onByDefault = "problem-details.enabled")
 @EnableConfigurationProperties(LockProblemDetailsProperties.class)
+@Import(StartupAuditConfiguration.class)
 public final class LockProblemDetailsAutoConfiguration {
 
 	@Bean
@@ -39,7 +41,6 @@ public final class LockProblemDetailsAutoConfiguration {
 	}
 
 	@Bean
-	@Lazy(false)
 	@ConditionalOnWebApplication
 	CatchAllHandlerCheck distributedLockCatchAllHandlerCheck(ApplicationContext context) {
 		return new CatchAllHandlerCheck(context);

@@ -44,7 +44,7 @@ class SpringBootVersionCheckTests {
 	}
 
 	private static String refusal(String version, boolean forBoot3) {
-		UnsupportedSpringBootException refusal = catchThrowableOfType(UnsupportedSpringBootException.class,
+		LockStoreSetupException refusal = catchThrowableOfType(LockStoreSetupException.class,
 				() -> SpringBootVersionCheck.check(version, forBoot3));
 		assertThat(refusal).hasMessageContaining(version);
 		return FailureAnalyses.of(refusal).getAction();

@@ -9,6 +9,7 @@ import java.util.Map;
 
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.support.FailureAnalyses;
@@ -115,7 +116,7 @@ class LockPropertiesCheckTests {
 	void aMisspeltPropertyFailsTheStartWithTheNearestName(String misspelt, String meant) {
 		this.memory.withPropertyValues("distributed-lock." + misspelt + "=1").run((context) -> {
 			assertThat(context).hasFailed();
-			assertThat(context.getStartupFailure()).isInstanceOf(UnknownLockPropertyException.class)
+			assertThat(context.getStartupFailure()).isInstanceOf(LockStoreSetupException.class)
 				.hasMessageContaining("Did you mean 'distributed-lock." + meant + "'?");
 		});
 	}

@@ -9,17 +9,31 @@ import java.util.stream.Stream;
 
 import io.distributedlock.spring.job.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
+import io.distributedlock.spring.method.UserMessage;
 import io.distributedlock.text.Printable;
 
 /**
- * Finds a declared wait time that another annotation of the method always shortens.
+ * Finds the valid attributes of an annotation that have no effect.
  */
-final class WaitTimes {
+final class IneffectiveAttributes {
 
-	private WaitTimes() {
+	private IneffectiveAttributes() {
 	}
 
-	static Stream<Finding> check(AuditedBean bean) {
+	// A warning, because the text may exist in the locales of all users.
+	static Stream<Finding> checkMessages(AuditedBean bean) {
+		return bean.operations()
+			.flatMap((lock) -> Optional.ofNullable(lock.message())
+				.map(UserMessage::missingCode)
+				.map((code) -> Finding.warning(lock.location(),
+						"the MessageSource has no text for the code '" + Printable.of(code)
+								+ "' in the default locale.",
+						"Add that code to messages.properties."))
+				.stream());
+	}
+
+	// Another annotation of the method can always shorten a wait time.
+	static Stream<Finding> checkWaitTimes(AuditedBean bean) {
 		return bean.locks()
 			.stream()
 			.filter(MethodLock::explicitWaitTime)
@@ -42,21 +56,17 @@ final class WaitTimes {
 
 	private static Finding warning(LockOperation lock, MethodLock shortest) {
 		return Finding.warning(lock.location(),
-				"the wait time of " + format(waitTime(lock)) + " for the lock '" + Printable.of(lock.name())
+				"the wait time of " + JobChecks.format(waitTime(lock)) + " for the lock '" + Printable.of(lock.name())
 						+ "' has no effect. A call uses the shortest wait time of its locks, and the lock '"
 						+ Printable.of(shortest.operation().name()) + "' has "
 						+ (shortest.explicitWaitTime() ? "a wait time" : "the default") + " of "
-						+ format(waitTime(shortest.operation())) + ".",
+						+ JobChecks.format(waitTime(shortest.operation())) + ".",
 				"Set the same waitTime on the annotations of both locks, and in any"
 						+ " distributed-lock.locks.<name>.wait-time that overrides them.");
 	}
 
 	private static Duration waitTime(LockOperation lock) {
 		return Objects.requireNonNull(lock.settings().waitTime());
-	}
-
-	private static String format(Duration time) {
-		return (time.toMillisPart() != 0) ? time.toMillis() + "ms" : time.toSeconds() + "s";
 	}
 
 }
