@@ -23,7 +23,7 @@ class WaitTimeWarningTests {
 	@ParameterizedTest
 	@CsvSource({ "unused=1, 20s for the lock 'company', lock 'account' has the default of 3s",
 			"account.wait=500ms, 20s for the lock 'company', lock 'account' has a wait time of 500ms",
-			"distributed-lock.locks.account.wait-time=1m, 60s for the lock 'account', lock 'company' has a wait time of 20s" })
+			"distributed-lock.locks.account.wait-time=1m, 1m for the lock 'account', lock 'company' has a wait time of 20s" })
 	void warningNamesBothLocks(String property, String ineffective, String shortest, CapturedOutput output) {
 		assertThat(warnings(output, Ledger.class, property)).singleElement()
 			.asString()
