@@ -167,6 +167,7 @@ class KeptKeyTests {
 					Map.of("key", key, "condition", message.replaceAll(".*condition = \"(.*?)\".*", "$1")));
 			assertThat(corrected.applies(null, new Object[] { missing, null })).isFalse();
 			assertThat(corrected.applies(null, new Object[] { "1", null })).isTrue();
+			assertThat(corrected.applies(null, new Object[] { missing, "v" })).isEqualTo(key.contains("#variant"));
 		}
 		assertThat(key(kept("texts", key), "1", null)).isNotEqualTo(key(kept("texts", key), "2", null));
 		assertThat(key(parse("texts", Map.of("name", "${:n}", "key", key, "keepFor", "1m")), null, null))

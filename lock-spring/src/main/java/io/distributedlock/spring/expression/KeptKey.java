@@ -3,6 +3,7 @@ package io.distributedlock.spring.expression;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,8 @@ import org.springframework.util.function.SingletonSupplier;
  * same rule to the declared types, and leaves to this class what only the values show.
  */
 public final class KeptKey {
+
+	private static final String HAS_VALUE = "!T(org.springframework.util.ObjectUtils).isEmpty(%s)";
 
 	private final ExpressionSite site;
 
@@ -89,15 +92,20 @@ public final class KeptKey {
 		return content == null || (content instanceof CharSequence text && !StringUtils.hasText(text));
 	}
 
-	private static String describeMissing(String source) {
-		// A condition cannot refer to the element of a projection.
-		String condition = source.matches("(?s)(#(?!this\\b)|@).*")
-				? " To run such calls without the lock, set condition ="
-						+ " \"!T(org.springframework.util.ObjectUtils).isEmpty(" + source + ")\"."
-				: "";
-		return source + " is null or empty. With keepFor, the call would be a duplicate of unrelated calls."
+	private String describeMissing(String source) {
+		String message = source + " is null or empty. With keepFor, the call would be a duplicate of unrelated calls."
 				+ " Pass a value. If the rest of the key identifies the request, write that part as (" + source
-				+ " ?: 'null')." + condition;
+				+ " ?: 'null').";
+		// A condition cannot refer to the element of a projection.
+		if (!source.matches("(?s)(#(?!this\\b)|@).*")) {
+			return message;
+		}
+		// In a key of all arguments, any of them is enough for the call to keep its lock.
+		Stream<String> values = (this.hasAllArguments && argument(source) != null)
+				? this.operands.stream().map(Operand::source).filter((each) -> argument(each) != null)
+				: Stream.of(source);
+		return message + " To run such calls without the lock, set condition = \""
+				+ values.map(HAS_VALUE::formatted).collect(Collectors.joining(" or ")) + "\".";
 	}
 
 	private void checkClass(Object value) {
