@@ -22,8 +22,8 @@ public final class BeanChecks implements StartupCheck {
 	private final List<Function<AuditedBean, Stream<Finding>>> checks = List.of(Interception::checkPointcut,
 			Interception::checkProxy, LifecycleMethods::check, LazyResults::check, DataLoaders::check,
 			MessageCodes::check, AdviceOrder::check, ReadOnlyTransactions::check, ResponseObservers::check,
-			WaitTimes::check, FuturePropagation::check, ListenerConnections::check, KafkaListeners::check,
-			EarlyProxies::check, JobChecks::check, oncePerClass(SelfCalls::check));
+			WaitTimes::check, FuturePropagation::check, ListenerConnections::check, EarlyProxies::check,
+			JobChecks::check, oncePerClass(SelfCalls::check));
 
 	@Override
 	public Stream<Finding> check(Application application) {

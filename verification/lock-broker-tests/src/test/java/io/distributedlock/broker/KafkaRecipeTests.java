@@ -189,7 +189,8 @@ class KafkaRecipeTests {
 					factory.setConsumerFactory(consumers); %s return factory;
 				}
 				@KafkaListener(containerFactory = "custom",\s""";
-		assertThat(rejection((code) -> code.replace("@KafkaListener(", factory.formatted("")))).contains("'custom'");
+		assertThat(rejection((code) -> code.replace("@KafkaListener(", factory.formatted(""))))
+			.contains("KafkaShipments.update");
 		start((code) -> code.replace("@KafkaListener(", factory.formatted("factory.setCommonErrorHandler(errors);")),
 				NO_WAIT);
 	}
