@@ -6,6 +6,8 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockSettings;
@@ -23,6 +25,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
@@ -49,6 +52,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
  * rollback of the call itself frees that key.
  */
 class KeptBeforeCommitTests extends TransactionFixture {
+
+	private final List<String> commands = new CopyOnWriteArrayList<>();
 
 	private final LockStore store = InMemoryLockServer.create().connect("pooled");
 
@@ -121,7 +126,7 @@ class KeptBeforeCommitTests extends TransactionFixture {
 
 	@ParameterizedTest
 	@ValueSource(ints = { TransactionDefinition.PROPAGATION_NESTED, TransactionDefinition.PROPAGATION_REQUIRES_NEW })
-	void unrelatedRollbackInAJoinedCallKeepsTheKeyOfATransactionalMethod(int propagation) throws Throwable {
+	void unrelatedRollbackInAJoinedCallKeepsTheKey(int propagation) throws Throwable {
 		TransactionStatus caller = begin();
 		this.shop.pay("joined", () -> rollBack(propagation, ""));
 		this.shop.pay("namesake", () -> rollBack(TransactionDefinition.PROPAGATION_NESTED, "Ledger.pay"));
@@ -130,10 +135,42 @@ class KeptBeforeCommitTests extends TransactionFixture {
 			rollBack(propagation, "");
 			throw new IOException();
 		}));
+		catchThrowable(() -> this.shop.payWithoutAnnotation("handled", () -> {
+			catchThrowable(() -> payments(this.engine).decline());
+			throw new IOException();
+		}));
 		payments(this.engine).nest("nested", () -> rollBack(propagation, "Ledger.nest"));
 		this.manager.commit(caller);
-		assertThat(List.of("joined", "namesake", "nested")).allMatch(this::isKept);
-		assertThat(List.of("delegated", "checked")).noneMatch(this::isKept);
+		assertThat(List.of("joined", "namesake", "nested", "delegated", "checked", "handled")).allMatch(this::isKept);
+		assertThat(this.log.containing("after setRollbackOnly()")).singleElement()
+			.asString()
+			.contains("payWithoutAnnotation");
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void checkedExceptionThatRolledBackAnInnerMethodFreesTheKey(boolean wrapped) {
+		TransactionStatus caller = begin();
+		catchThrowable(() -> this.shop.payWithoutAnnotation("a", () -> {
+			Throwable declined = catchThrowable(() -> payments(this.engine).decline());
+			throw wrapped ? new IOException(declined) : declined;
+		}));
+		this.manager.commit(caller);
+		assertThat(isKept("a")).isFalse();
+		assertThat(this.log.containing("The key is not kept")).hasSize(1);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "payBriefly, acquireOrEnqueue release", "pay, acquireOrEnqueue renew release" })
+	void periodCostsOneCommandAndOnlyIfItOutlastsTheLease(String method, String expected) {
+		Payments payments = payments(this.pooled);
+		if (method.equals("pay")) {
+			payments.nest("a", this::work);
+		}
+		else {
+			payments.payBriefly("a");
+		}
+		assertThat(this.commands).containsExactly(expected.split(" "));
 	}
 
 	@Test
@@ -183,8 +220,13 @@ class KeptBeforeCommitTests extends TransactionFixture {
 		List<Class<?>> types = new ArrayList<>(List.of(this.store.getClass().getInterfaces()));
 		types.add(PooledStore.class);
 		SharedPool pool = new SharedPool(() -> false, () -> this.reserve);
-		return (LockStore) Proxy.newProxyInstance(getClass().getClassLoader(), types.toArray(Class<?>[]::new), (_,
-				method, arguments) -> method.getName().equals("pool") ? pool : method.invoke(this.store, arguments));
+		return (LockStore) Proxy.newProxyInstance(getClass().getClassLoader(), types.toArray(Class<?>[]::new),
+				(_, method, arguments) -> {
+					if (method.getReturnType() == CompletionStage.class) {
+						this.commands.add(method.getName());
+					}
+					return method.getName().equals("pool") ? pool : method.invoke(this.store, arguments);
+				});
 	}
 
 	private Payments payments(LockEngine locks) {
@@ -202,6 +244,16 @@ class KeptBeforeCommitTests extends TransactionFixture {
 	}
 
 	static class Payments {
+
+		@DistributedLock(name = "payment", key = "#key", keepFor = "5s")
+		@Transactional
+		public void payBriefly(String key) {
+		}
+
+		@Transactional(propagation = Propagation.NESTED, rollbackFor = IOException.class)
+		public void decline() throws IOException {
+			throw new IOException("Declined");
+		}
 
 		@DistributedLock(name = "payment", key = "#key", keepFor = "1h")
 		@Transactional(propagation = Propagation.NESTED)

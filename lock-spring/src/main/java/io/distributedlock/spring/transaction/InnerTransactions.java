@@ -2,7 +2,9 @@ package io.distributedlock.spring.transaction;
 
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 import io.distributedlock.Lease;
 
@@ -14,6 +16,9 @@ import org.springframework.transaction.support.AbstractTransactionStatus;
  * one call with {@code keepFor}.
  */
 final class InnerTransactions {
+
+	/** The causes of an exception can form a cycle. */
+	private static final int MOST_CAUSES = 10;
 
 	private final List<Lease> kept;
 
@@ -27,7 +32,13 @@ final class InnerTransactions {
 
 	private boolean rollbackRequested;
 
+	/** Also set by a transaction that may contain only a part of the call. */
+	private boolean anyRollbackRequested;
+
 	private boolean withoutTransaction;
+
+	/** The name of the latest transaction or savepoint that has rolled back. */
+	private String lastRolledBack = "";
 
 	/**
 	 * Creates an observer.
@@ -80,10 +91,28 @@ final class InnerTransactions {
 	}
 
 	void rolledBack(TransactionExecution status) {
+		this.lastRolledBack = status.getTransactionName();
+		boolean requested = status instanceof AbstractTransactionStatus known && known.isLocalRollbackOnly();
+		this.anyRollbackRequested |= requested;
 		if (this.own.test(status)) {
 			this.rolledBack = true;
-			this.rollbackRequested |= status instanceof AbstractTransactionStatus known && known.isLocalRollbackOnly();
+			this.rollbackRequested |= requested;
 		}
+	}
+
+	boolean hasRequestedAnyRollback() {
+		return this.anyRollbackRequested;
+	}
+
+	/**
+	 * Returns whether an exception, or one of its causes, is known to come from the
+	 * method whose transaction has rolled back last.
+	 */
+	boolean wasRolledBackFor(Throwable failure) {
+		return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+			.limit(MOST_CAUSES)
+			.flatMap((each) -> Stream.of(each.getStackTrace()))
+			.anyMatch((frame) -> this.lastRolledBack.equals(frame.getClassName() + "." + frame.getMethodName()));
 	}
 
 	void ranWithoutTransaction() {
