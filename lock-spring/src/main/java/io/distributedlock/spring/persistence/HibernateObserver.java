@@ -83,7 +83,7 @@ public final class HibernateObserver implements Integrator, SessionFactoryServic
 
 		@Override
 		public void onPostInsert(PostInsertEvent event) {
-			OutdatedOwners.afterInsert(event.getPersister(), event.getState());
+			OutdatedOwners.afterElementWrite(event.getPersister(), null, event.getState());
 			sessions(event.getEntity()).forEach((session) -> {
 				EntitySchemas.record(session, event.getPersister(), event.getId());
 				TransientFields.afterWrite(session, event.getEntity(), PostPersist.class);
@@ -93,6 +93,7 @@ public final class HibernateObserver implements Integrator, SessionFactoryServic
 		@Override
 		public void onPostUpdate(PostUpdateEvent event) {
 			OutdatedOwners.afterWrite(event.getPersister(), event.getId(), event.getEntity());
+			OutdatedOwners.afterElementWrite(event.getPersister(), event.getOldState(), event.getState());
 			sessions(event.getEntity())
 				.forEach((session) -> TransientFields.afterWrite(session, event.getEntity(), PostUpdate.class));
 		}
@@ -100,6 +101,7 @@ public final class HibernateObserver implements Integrator, SessionFactoryServic
 		@Override
 		public void onPostDelete(PostDeleteEvent event) {
 			OutdatedOwners.afterWrite(event.getPersister(), event.getId(), event.getEntity());
+			OutdatedOwners.afterElementWrite(event.getPersister(), event.getDeletedState(), null);
 		}
 
 		// The type of an event's session differs between Hibernate's versions.

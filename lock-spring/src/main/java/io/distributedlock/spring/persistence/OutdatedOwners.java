@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -15,6 +16,7 @@ import jakarta.persistence.OptimisticLockException;
 import org.hibernate.Hibernate;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.EntityKey;
+import org.hibernate.engine.spi.LoadQueryInfluencers;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.event.spi.AbstractCollectionEvent;
 import org.hibernate.event.spi.LoadEvent;
@@ -31,6 +33,9 @@ final class OutdatedOwners {
 
 	private static final SessionLocal<Map<EntityKey, List<Outdated>>> sessions = new SessionLocal<>(
 			(_) -> new HashMap<>());
+
+	/** Bound while the library reloads entities, which is no use by the request. */
+	private static final ScopedValue<Boolean> RELOADING = ScopedValue.newInstance();
 
 	private OutdatedOwners() {
 	}
@@ -54,6 +59,26 @@ final class OutdatedOwners {
 		}
 	}
 
+	static void reload(Runnable reload) {
+		ScopedValue.where(RELOADING, true).run(reload);
+	}
+
+	/** Returns the check of a query's results, unless its session needs none. */
+	static Optional<Consumer<Object>> resultCheck(LoadQueryInfluencers influencers) {
+		if (sessions.isEmpty() || RELOADING.isBound()) {
+			return Optional.empty();
+		}
+		List<Outdated> owners = locked(boundSessions().filter((each) -> each.getLoadQueryInfluencers() == influencers))
+			.toList();
+		return owners.isEmpty() ? Optional.empty() : Optional.of((result) -> {
+			for (Outdated each : owners) {
+				if (each.is(result)) {
+					throw each.conflict().get();
+				}
+			}
+		});
+	}
+
 	static void beforeWrite(AbstractCollectionEvent event) {
 		Object owner = event.getAffectedOwnerOrNull();
 		boundSessions().forEach((session) -> {
@@ -68,14 +93,23 @@ final class OutdatedOwners {
 		boundSessions().forEach((session) -> rejectWrite(session, session.generateEntityKey(id, type), entity));
 	}
 
-	/** A new element changes an inverse collection without an event of its owner. */
-	static void afterInsert(EntityPersister type, @Nullable Object[] state) {
-		boundSessions().flatMap((session) -> Stream.ofNullable(sessions.find(session)))
-			.flatMap((owners) -> owners.values().stream().flatMap(List::stream))
-			.filter((each) -> each.isLocked() && each.receives(type, state))
+	/**
+	 * An element enters or leaves an inverse collection without an event of its owner.
+	 * @param before the element's state, or null before its insertion
+	 * @param after its state, or null after its deletion
+	 */
+	static void afterElementWrite(EntityPersister type, @Nullable Object @Nullable [] before,
+			@Nullable Object @Nullable [] after) {
+		locked(boundSessions()).filter((each) -> each.contains(type, before) != each.contains(type, after))
 			.forEach((each) -> {
 				throw new OptimisticLockException(each.conflict().get().getMessage());
 			});
+	}
+
+	private static Stream<Outdated> locked(Stream<SessionImplementor> candidates) {
+		return candidates.flatMap((session) -> Stream.ofNullable(sessions.find(session)))
+			.flatMap((owners) -> owners.values().stream().flatMap(List::stream))
+			.filter(Outdated::isLocked);
 	}
 
 	// The type of an event's session differs between Hibernate's versions.
@@ -101,7 +135,7 @@ final class OutdatedOwners {
 	/** An owner that is detached and loaded again is another object, which is current. */
 	private record Outdated(@Nullable Object owner, String role, LockKey lock, Supplier<RuntimeException> conflict) {
 
-		boolean receives(EntityPersister type, @Nullable Object[] state) {
+		boolean contains(EntityPersister type, @Nullable Object @Nullable [] state) {
 			Class<?> element = type.getFactory()
 				.getMappingMetamodel()
 				.getCollectionDescriptor(this.role)
@@ -109,8 +143,12 @@ final class OutdatedOwners {
 				.getElementDescriptor()
 				.getJavaType()
 				.getJavaTypeClass();
-			return element.isAssignableFrom(type.getMappedClass()) && Stream.of(state)
-				.anyMatch((value) -> Hibernate.isInitialized(value) && Hibernate.unproxy(value) == this.owner);
+			return state != null && element.isAssignableFrom(type.getMappedClass())
+					&& Stream.of(state).anyMatch(this::is);
+		}
+
+		boolean is(@Nullable Object value) {
+			return value != null && Hibernate.isInitialized(value) && Hibernate.unproxy(value) == this.owner;
 		}
 
 		boolean isLocked() {

@@ -29,6 +29,7 @@ import org.hibernate.sql.ast.tree.from.TableReferenceJoin;
 import org.hibernate.sql.ast.tree.from.VirtualTableGroup;
 import org.hibernate.sql.ast.tree.select.QuerySpec;
 import org.hibernate.sql.ast.tree.select.SelectStatement;
+import org.hibernate.sql.results.graph.entity.EntityResult;
 import org.hibernate.sql.results.jdbc.spi.JdbcValuesMapping;
 import org.hibernate.sql.results.jdbc.spi.JdbcValuesMappingProducer;
 import org.hibernate.sql.results.jdbc.spi.JdbcValuesMappingProducerProvider;
@@ -38,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the queries that may fetch only a part of a collection, and reports their
  * executions to {@link PartialCollections}. Hibernate calls this service when it
- * translates a query. All other queries remain untouched.
+ * translates a query. It also adds {@link QueryResults} to the queries of entities.
  *
  * @param target the provider that the factory would otherwise use
  */
@@ -51,7 +52,10 @@ record RestrictedFetches(JdbcValuesMappingProducerProvider target) implements Jd
 
 	@Override
 	public JdbcValuesMappingProducer buildMappingProducer(SelectStatement select, SessionFactoryImplementor factory) {
-		JdbcValuesMappingProducer producer = this.target.buildMappingProducer(select, factory);
+		JdbcValuesMappingProducer plain = this.target.buildMappingProducer(select, factory);
+		JdbcValuesMappingProducer producer = select.getDomainResultDescriptors()
+			.stream()
+			.anyMatch(EntityResult.class::isInstance) ? new QueryResults(plain) : plain;
 		try {
 			List<QuerySpec> queries = new ArrayList<>();
 			select.getQueryPart().visitQuerySpecs(queries::add);

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.aot.hint.TypeReference;
 
 /**
  * Registers the members that the checks of transactions access by reflection.
@@ -25,6 +26,12 @@ final class TransactionRuntimeHints implements RuntimeHintsRegistrar {
 					Stream.of("com.zaxxer.hikari.pool.HikariPool"))
 			.forEach((type) -> hints.reflection()
 				.registerTypeIfPresent(loader, type, MemberCategory.INVOKE_PUBLIC_METHODS));
+		for (String type : List.of("jdbc.spi.JdbcValuesMapping", "jdbc.spi.JdbcValuesMappingResolution",
+				"graph.DomainResultAssembler")) {
+			String name = "org.hibernate.sql.results." + type;
+			hints.reflection().registerTypeIfPresent(loader, name, MemberCategory.INVOKE_PUBLIC_METHODS);
+			hints.proxies().registerJdkProxy(TypeReference.of(name));
+		}
 		for (String type : List.of(MongoSnapshot.FACTORY, MongoSnapshot.SESSION, "com.mongodb.session.ClientSession")) {
 			hints.reflection().registerTypeIfPresent(loader, type, MemberCategory.INVOKE_PUBLIC_METHODS);
 		}

@@ -263,6 +263,42 @@ class ReloadConflictTests {
 		assertThat(stored("SELECT id FROM c_item")).doesNotContain("99");
 	}
 
+	@ParameterizedTest
+	@ValueSource(
+			strings = { "from c_cart", "select i.cart from c_item i", "select c.id, c from c_cart c where c.id = 1",
+					"select c from c_cart c join fetch c.items i where i.shipped = false" })
+	void queryThatFindsTheOwnerOfARestrictedFetchJoinIsAConflict(String query) {
+		fetch("c.items i where i.shipped = false");
+		assertThat(this.entities.createQuery(query, Object.class).getResultList()).isNotEmpty();
+		assertConflict("fetch join", () -> this.entities.createQuery(query, Object.class).getResultList());
+	}
+
+	@Test
+	void queriesAndReloadsThatDoNotReturnTheOwnerOfARestrictedFetchJoinSucceed() {
+		fetch("c.items i where i.shipped = false");
+		locked(() -> {
+			assertThat(this.entities.createQuery("from c_cart where id = 2", Cart.class).getResultList()).hasSize(1);
+			this.entities.createQuery("from c_item where id = 2", Item.class).getSingleResult().shipped = true;
+			context.getBean(LockTemplate.class).acquire(LockRequest.of("inner")).close();
+		});
+		assertThat(stored("SELECT id FROM c_item WHERE shipped")).hasSize(2);
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "delete", "leave", "enter" })
+	void elementThatLeavesOrEntersARestrictedFetchJoinIsAConflict(String write) {
+		this.other.execute("INSERT INTO c_item (id, cart_id, quantity, shipped) VALUES (3, 2, 1, false)");
+		Cart cart = fetch("c.items i where c.id = 1 and i.shipped = false");
+		assertConflict("fetch join", () -> {
+			switch (write) {
+				case "delete" -> this.entities.remove(find(Item.class));
+				case "leave" -> find(Item.class).cart = null;
+				default -> this.entities.find(Item.class, 3L).cart = cart;
+			}
+		});
+		assertThat(stored("SELECT id FROM c_item WHERE cart_id = 1")).containsExactlyInAnyOrder("1", "2");
+	}
+
 	@Test
 	void ownerOfARestrictedFetchJoinCanBeLoadedAgainUnderTheLock() {
 		fetch("c.items i where i.shipped = false");
