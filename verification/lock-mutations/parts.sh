@@ -42,7 +42,7 @@ part_engine-faults() { seed_faults lock-core lock-test; }
 
 part_spring() {
   local code=(CallScope TransactionalCallScope ThreadTransaction FollowUpTransaction ClosedLeases TransactionManagerAdvice
-    ConnectionLender ThreadTransactions.innermostOn
+    ConnectionSupplier
     'ThreadTransactions.(begun|keptByCommit|ended|find|current|dropAbandoned|open|finished)' ReactiveTransactionGuard OwnTransactions
     'ReactiveWork.(requireHeld|leases)' Confirmations DistributedLockAdvisor.getOrder DefaultDistributedLockAdvisor.transactionRule
     'LockTransactionGuard.(afterBegin|.*Commit|.*Rollback|advice|require.*|isOfThread|storePeriodsEarly)'

@@ -107,7 +107,7 @@ class CallbackCommitTests extends TransactionFixture {
 		this.shop.pay("a", NOTHING);
 		afterCompletion(() -> this.shop.paySeparately("a", this::work));
 		this.manager.rollback(transaction);
-		assertThat(this.events).startsWith("rollback", "work", "commit");
+		assertThat(this.events).startsWith("rollback", "commit", "work", "commit");
 	}
 
 	private void commitAndThen(ThrowingCallable call) {

@@ -1,20 +1,23 @@
 package io.distributedlock.spring;
 
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 import javax.sql.DataSource;
 
-import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.spring.connection.NextTransaction;
 import io.distributedlock.spring.transaction.BlockingCall;
-import io.distributedlock.spring.transaction.ConnectionLender;
+import io.distributedlock.spring.transaction.ConnectionSupplier;
 import io.distributedlock.spring.transaction.OnActiveTransaction;
+import io.distributedlock.spring.transaction.OverflowingPools;
 import io.distributedlock.spring.transaction.TransactionRule;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -22,16 +25,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.postgresql.core.TransactionState;
 
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
-import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.ClassUtils;
@@ -39,210 +45,186 @@ import org.springframework.util.ClassUtils;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.mockito.BDDMockito.given;
-import static org.mockito.Mockito.spy;
 
 /**
- * Tests which connection a new transaction uses under a lock in a callback of a finished
- * transaction.
+ * A new transaction under a lock in a callback never uses the connection of the finished
+ * transaction, and does not wait for a full pool.
  */
 class NewTransactionInCallbackTests extends TransactionFixture {
 
+	private static final String WARNING = "needs a second connection";
+
+	/** The password of each physical connection. */
+	private final List<String> opened = new CopyOnWriteArrayList<>();
+
 	private final HikariDataSource pool = pool();
 
+	private final OverflowingPools overflow = new OverflowingPools();
+
+	/** For each use of a connection, the borrowed connections of the original pool. */
 	private final List<Integer> connectionsInUse = new ArrayList<>();
 
 	@AfterEach
 	void closePool() {
+		int active = this.pool.getHikariPoolMXBean().getActiveConnections();
+		this.overflow.destroy();
 		this.pool.close();
+		assertThat(active).isZero();
 	}
 
 	@ParameterizedTest
 	@ValueSource(strings = { "commit", "rollback" })
-	void methodUsesTheIdleConnection(String end) {
+	void fullPoolOverflowsByOneConnectionForAnyNumberOfConsecutiveCalls(String end) {
 		transactions(this.pool).executeWithoutResult((status) -> {
-			afterCompletion(() -> pay("a"));
-			afterCompletion(() -> pay("b"));
+			for (int i = 0; i < 10; i++) {
+				String key = "key" + i;
+				afterCompletion(() -> pay(key));
+			}
 			if (end.equals("rollback")) {
 				status.setRollbackOnly();
 			}
 		});
-		assertThat(this.connectionsInUse).containsExactly(1, 1);
+		assertThat(this.connectionsInUse).hasSize(10).containsOnly(1);
+		assertThat(this.opened).hasSize(2);
 		assertThat(this.events).startsWith(end, "commit", "work", "commit", "release");
-		assertThat(this.pool.getHikariPoolMXBean().getActiveConnections()).isZero();
-		assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
 		assertThat(this.log.containing("WARN")).isEmpty();
 	}
 
 	@Test
+	void poolWithAFreeConnectionProvidesIt() {
+		this.pool.setMaximumPoolSize(2);
+		transactions(this.pool).executeWithoutResult((_) -> afterCommit(() -> {
+			pay("a");
+			this.shop.countWithoutTransaction(this::useConnection);
+		}));
+		assertThat(this.connectionsInUse).containsExactly(2, 2);
+		assertThat(this.opened).hasSize(2);
+	}
+
+	@Test
+	void overflowUsesTheCurrentCredentials() {
+		TransactionTemplate transactions = transactions(this.pool);
+		this.pool.setMaximumPoolSize(2);
+		transactions.executeWithoutResult((_) -> separately(transactions, () -> afterCommit(() -> {
+			pay("a");
+			this.pool.setPassword("rotated");
+			this.shop.paySeparately("b", () -> {
+				useConnection();
+				separately(transactions, this::useConnection);
+			});
+		})));
+		assertThat(this.opened).containsExactly("secret", "secret", "secret", "rotated");
+	}
+
+	@Test
 	void methodKeepsItsOwnRollback() {
-		transactions(this.pool).executeWithoutResult((status) -> afterCommit(() -> {
+		transactions(this.pool).executeWithoutResult((_) -> afterCommit(() -> {
 			catchThrowable(() -> this.shop.paySeparately("a", () -> {
+				useConnection();
 				throw new IllegalStateException();
 			}));
 			pay("a");
 		}));
-		assertThat(this.connectionsInUse).containsExactly(1);
 		assertThat(this.events).containsExactly("commit", "commit", "rollback", "release", "commit", "work", "commit",
 				"release");
 	}
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
-	void methodWritesOnTheConnectionOfAReadOnlyTransaction(boolean requiresNew) {
+	void methodWritesAfterAReadOnlyTransaction(boolean requiresNew) {
 		TransactionTemplate transactions = transactions(this.pool);
 		transactions.setReadOnly(true);
-		this.database.state = TransactionState.IDLE;
 		ThrowingCallable write = () -> {
+			useConnection();
 			assertThat(DataSourceUtils.getConnection(this.pool).isReadOnly()).isFalse();
-			assertThat(this.pool.getHikariPoolMXBean().getActiveConnections()).isOne();
 			work();
 		};
-		transactions.executeWithoutResult((status) -> afterCommit(
+		transactions.executeWithoutResult((_) -> afterCommit(
 				requiresNew ? () -> this.shop.paySeparately("a", write) : () -> this.shop.pay("a", write)));
-		assertThat(this.events).containsSequence("work", "commit", "release");
+		assertThat(this.events).containsSequence("commit", "work", "commit", "release");
+		assertThat(this.opened).hasSize(2);
 		assertThat(isKept("a")).isTrue();
-		assertThat(this.log.containing("WARN")).isEmpty();
 	}
 
 	@ParameterizedTest
-	@ValueSource(booleans = { true, false })
-	void connectionThatMayBelongToAReplicaOrARouterIsNotUsed(boolean readOnly) {
-		TransactionTemplate transactions = transactions(
-				readOnly ? new LazyConnectionDataSourceProxy(this.pool) : new DelegatingDataSource(this.pool));
-		transactions.setReadOnly(readOnly);
-		transactions.executeWithoutResult((status) -> afterCommit(() -> pay("a")));
-		// A lazy proxy fetches no connection without a statement.
-		assertThat(this.connectionsInUse).containsExactly(readOnly ? 0 : 2);
-		assertThat(this.log.containing("Shop.paySeparately begins a transaction under the lock 'payment'")).hasSize(1);
+	@CsvSource({ "delegating, 1", "intercepted, 1", "replicated, 1", "lazy, 0", "aware, 0" })
+	void dataSourceThatMayPrepareOrSelectAConnectionProvidesItItself(String kind, int warnings) {
+		this.pool.setMaximumPoolSize(2);
+		TransactionTemplate transactions = transactions(wrap(kind));
+		transactions.executeWithoutResult((_) -> afterCommit(() -> this.shop.countWithoutTransaction(() -> {
+			TransactionTemplate reading = new TransactionTemplate(transactions.getTransactionManager());
+			reading.setReadOnly(true);
+			reading.executeWithoutResult((_) -> work());
+		})));
+		assertThat(this.log.containing(WARNING)).hasSize(warnings);
 	}
 
-	@Test
-	void connectionOfAFailedCommitIsNotUsed() {
-		TransactionTemplate transactions = transactions(this.pool);
-		this.database.duringCommit = () -> {
-			this.database.duringCommit = () -> {
-			};
-			throw new TransactionSystemException("The connection is broken");
+	private DataSource wrap(String kind) {
+		LazyConnectionDataSourceProxy lazy = new LazyConnectionDataSourceProxy(this.pool);
+		lazy.setReadOnlyDataSource(kind.equals("replicated") ? this.database : null);
+		return switch (kind) {
+			case "delegating" -> new DelegatingDataSource(this.pool);
+			case "intercepted" -> (DataSource) new ProxyFactory(this.pool).getProxy();
+			case "aware" -> new LazyConnectionDataSourceProxy(new TransactionAwareDataSourceProxy(this.pool));
+			default -> lazy;
 		};
-		assertThatExceptionOfType(TransactionSystemException.class)
-			.isThrownBy(() -> transactions.executeWithoutResult((status) -> afterCompletion(() -> pay("a"))));
-		assertThat(this.connectionsInUse).containsExactly(2);
-	}
-
-	@ParameterizedTest
-	@ValueSource(booleans = { true, false })
-	void innerTransactionUsesTheConnectionOnlyIfTheFollowUpIsEmpty(boolean empty) {
-		TransactionTemplate transactions = transactions(this.pool);
-		this.database.state = empty ? TransactionState.IDLE : TransactionState.OPEN;
-		transactions.executeWithoutResult((status) -> afterCommit(() -> this.shop.buy(() -> separately(transactions))));
-		assertThat(this.connectionsInUse).containsExactly(empty ? 1 : 2);
-		assertThat(this.log.containing("whose connection it cannot use")).hasSize(empty ? 0 : 1);
 	}
 
 	@Test
-	void transactionInsideTheBorrowerUsesASecondConnection() {
+	void transactionInsideTheFollowUpOrALeaseOverflows() {
 		TransactionTemplate transactions = transactions(this.pool);
-		this.database.state = TransactionState.IDLE;
-		transactions.executeWithoutResult(
-				(status) -> afterCommit(() -> this.shop.paySeparately("a", () -> separately(transactions))));
-		assertThat(this.connectionsInUse).containsExactly(2);
-	}
-
-	@Test
-	void connectionThatACallbackStillUsesIsNeitherCommittedNorLent() {
-		transactions(this.pool).executeWithoutResult((status) -> afterCommit(() -> {
-			Connection connection = DataSourceUtils.getConnection(this.pool);
-			pay("a");
-			DataSourceUtils.releaseConnection(connection, this.pool);
-		}));
-		assertThat(this.connectionsInUse).containsExactly(2);
-		assertThat(this.events).startsWith("commit", "work");
-	}
-
-	@Test
-	void statementAfterALockedCallPreventsTheNextUseOfTheConnection() {
-		TransactionTemplate transactions = transactions(this.pool);
-		transactions.executeWithoutResult((status) -> afterCommit(() -> {
+		transactions.executeWithoutResult((_) -> afterCommit(() -> {
+			this.shop.buy(() -> separately(transactions, this::useConnection));
 			try (Lease lease = this.engine.acquire(LockRequest.of("stock"))) {
-				pay("a");
-				separately(transactions);
+				separately(transactions, this::useConnection);
 				lease.assertHeld();
 			}
+			assertThatExceptionOfType(CannotCreateTransactionException.class)
+				.isThrownBy(() -> separately(transactions, this::useConnection));
 		}));
-		assertThat(this.connectionsInUse).containsExactly(1, 2);
-	}
-
-	@Test
-	void onlyTheHolderOfALeaseUsesTheIdleConnection() {
-		TransactionTemplate transactions = transactions(this.pool);
-		this.database.state = TransactionState.IDLE;
-		transactions.executeWithoutResult((status) -> afterCommit(() -> {
-			try (Lease lease = this.engine.acquire(LockRequest.of("stock"))) {
-				separately(transactions);
-				lease.assertHeld();
-			}
-			separately(transactions);
-		}));
-		assertThat(this.connectionsInUse).containsExactly(1, 2);
+		assertThat(this.connectionsInUse).containsExactly(1, 1);
 	}
 
 	@Test
 	void callbackThatRequestsNoLockIsNotAffectedByTheLockOfItsCaller() throws Throwable {
 		TransactionTemplate transactions = transactions(this.pool);
-		this.database.state = TransactionState.IDLE;
 		this.shop.buy(() -> {
 			this.shop.buy(NOTHING);
-			afterCommit(() -> separately(transactions));
+			afterCommit(() -> assertThatExceptionOfType(CannotCreateTransactionException.class)
+				.isThrownBy(() -> separately(transactions, this::useConnection)));
 		});
-		assertThat(this.connectionsInUse).containsExactly(2);
 	}
 
 	@Test
-	void methodWithoutATransactionUsesTheIdleConnection() {
-		TransactionTemplate transactions = transactions(this.pool);
-		this.database.state = TransactionState.IDLE;
-		transactions.executeWithoutResult((status) -> afterCommit(() -> this.shop.countWithoutTransaction(() -> {
+	void connectionThatACallbackStillUsesIsNotCommitted() {
+		transactions(this.pool).executeWithoutResult((_) -> afterCommit(() -> {
+			Connection connection = DataSourceUtils.getConnection(this.pool);
+			pay("a");
+			DataSourceUtils.releaseConnection(connection, this.pool);
+		}));
+		assertThat(this.events).startsWith("commit", "work");
+	}
+
+	@Test
+	void methodWithoutATransactionCommitsAutomaticallyOnAnotherConnection() {
+		transactions(this.pool).executeWithoutResult((_) -> afterCommit(() -> this.shop.countWithoutTransaction(() -> {
 			assertThat(TransactionSynchronizationManager.isActualTransactionActive()).isFalse();
-			DataSourceUtils.getConnection(this.pool);
-			separately(transactions);
+			assertThat(DataSourceUtils.getConnection(this.pool).getAutoCommit()).isTrue();
+			useConnection();
 		})));
-		assertThat(this.connectionsInUse).containsExactly(1);
+		assertThat(this.opened).hasSize(2);
 		assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
 	}
 
 	@Test
-	void transactionOnAnotherDatabaseDoesNotUseTheIdleConnection() {
+	void transactionOnAnotherDatabaseIsNotAffected() {
 		List<String> otherEvents = new ArrayList<>();
 		DataSourceTransactionManager other = manager(new RecordingDataSource(otherEvents));
-		other.addListener(new ConnectionLender(other, null));
-		transactions(this.pool).executeWithoutResult((status) -> afterCommit(
-				() -> this.shop.countWithoutTransaction(() -> separately(new TransactionTemplate(other)))));
+		other.addListener(new ConnectionSupplier(other, null));
+		transactions(this.pool).executeWithoutResult((_) -> afterCommit(
+				() -> this.shop.countWithoutTransaction(() -> separately(new TransactionTemplate(other), this::work))));
 		assertThat(otherEvents).containsExactly("commit");
 		assertThat(this.log.containing("WARN")).isEmpty();
-	}
-
-	@Test
-	void statementInsideATransactionOfAnotherDatabasePreventsTheUseOfTheConnection() {
-		TransactionTemplate transactions = transactions(this.pool);
-		Shop other = shop(OnActiveTransaction.DEFER, manager(new RecordingDataSource(new ArrayList<>())));
-		transactions.executeWithoutResult(
-				(status) -> afterCommit(() -> other.paySeparately("a", () -> separately(transactions))));
-		assertThat(this.connectionsInUse).containsExactly(2);
-	}
-
-	@Test
-	void attributesOfAnOuterTransactionOnAnotherDatabaseAreIgnored() {
-		DataSource lazy = new LazyConnectionDataSourceProxy(this.pool);
-		TransactionTemplate transactions = transactions(lazy);
-		readOnly().executeWithoutResult((outer) -> transactions.executeWithoutResult((status) -> {
-			Connection connection = DataSourceUtils.getConnection(lazy);
-			DataSourceUtils.getTargetConnection(connection);
-			DataSourceUtils.releaseConnection(connection, lazy);
-			afterCommit(() -> pay("a"));
-		}));
-		assertThat(this.connectionsInUse).containsExactly(1);
-		assertThat(this.log.containing("whose connection it cannot use")).isEmpty();
 	}
 
 	@ParameterizedTest
@@ -260,34 +242,8 @@ class NewTransactionInCallbackTests extends TransactionFixture {
 	}
 
 	@Test
-	void poolWithASpareConnectionProvidesIt() {
-		reportSize(10);
-		transactions(this.pool).executeWithoutResult((_) -> afterCommit(() -> {
-			pay("a");
-			this.shop.countWithoutTransaction(this::countConnections);
-			countConnections();
-		}));
-		assertThat(this.connectionsInUse).containsExactly(2, 2, 1);
-		assertThat(this.events).containsSequence("work", "commit", "release");
-		assertThat(this.log.containing("WARN")).isEmpty();
-	}
-
-	@Test
-	void transactionInsideTheBorrowerOfTheLastSpareConnectionUsesTheIdleOne() {
-		reportSize(2);
-		TransactionTemplate transactions = transactions(this.pool);
-		this.database.state = TransactionState.IDLE;
-		transactions.executeWithoutResult((_) -> afterCommit(() -> this.shop.paySeparately("a", () -> {
-			separately(transactions);
-			separately(transactions);
-			afterCommit(() -> pay("b"));
-		})));
-		assertThat(this.connectionsInUse).containsExactly(2, 2, 2);
-	}
-
-	@Test
-	void spareConnectionOfATransactionThatNeverBeginsIsReturned() {
-		reportSize(10);
+	void transactionThatNeverBeginsBorrowsNoConnection() {
+		this.pool.setMaximumPoolSize(2);
 		TransactionTemplate transactions = transactions(this.pool);
 		transactions.executeWithoutResult((_) -> {
 			((DataSourceTransactionManager) transactions.getTransactionManager())
@@ -302,42 +258,50 @@ class NewTransactionInCallbackTests extends TransactionFixture {
 		assertThat(this.pool.getHikariPoolMXBean().getActiveConnections()).isZero();
 	}
 
-	/** Returns a pool that reports itself as full, but still provides connections. */
 	private HikariDataSource pool() {
-		HikariConfig config = new HikariConfig();
-		config.setDataSource(this.database);
-		config.setAutoCommit(false);
-		HikariDataSource started = spy(new HikariDataSource(config));
-		given(started.getMaximumPoolSize()).willReturn(1);
-		return started;
+		HikariDataSource single = new HikariDataSource();
+		single.setDataSource(new DelegatingDataSource(this.database) {
+			@Override
+			public Connection getConnection(String username, String password) throws SQLException {
+				NewTransactionInCallbackTests.this.opened.add(password);
+				return getConnection();
+			}
+		});
+		single.setUsername("shop");
+		single.setPassword("secret");
+		single.setAutoCommit(false);
+		single.setMaximumPoolSize(1);
+		single.setMinimumIdle(1);
+		single.setConnectionTimeout(1500);
+		return single;
 	}
 
-	private void reportSize(int size) {
-		given(this.pool.getMaximumPoolSize()).willReturn(size);
-	}
-
-	private void countConnections() {
+	private void useConnection() {
+		Connection connection = DataSourceUtils.getConnection(this.pool);
+		DataSourceUtils.getTargetConnection(connection);
 		this.connectionsInUse.add(this.pool.getHikariPoolMXBean().getActiveConnections());
+		DataSourceUtils.releaseConnection(connection, this.pool);
 	}
 
-	private void separately(TransactionTemplate transactions) {
+	private static void separately(TransactionTemplate transactions, Runnable work) {
 		TransactionTemplate separate = new TransactionTemplate(transactions.getTransactionManager());
 		separate.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-		separate.executeWithoutResult(
-				(status) -> this.connectionsInUse.add(this.pool.getHikariPoolMXBean().getActiveConnections()));
+		separate.executeWithoutResult((_) -> work.run());
 	}
 
 	private TransactionTemplate transactions(DataSource source) {
+		BeanFactory beans = new StaticListableBeanFactory(Map.of("overflow", this.overflow));
 		DataSourceTransactionManager pooled = new DataSourceTransactionManager(source);
 		pooled.addListener(this.guard);
-		pooled.addListener(new ConnectionLender(pooled, null));
+		pooled.addListener(new ConnectionSupplier(pooled, beans));
+		this.beans = beans;
 		this.shop = shop(OnActiveTransaction.DEFER, pooled);
 		return new TransactionTemplate(pooled);
 	}
 
 	private void pay(String key) throws Throwable {
 		this.shop.paySeparately(key, () -> {
-			this.connectionsInUse.add(this.pool.getHikariPoolMXBean().getActiveConnections());
+			useConnection();
 			work();
 		});
 	}

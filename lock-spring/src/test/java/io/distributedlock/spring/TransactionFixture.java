@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.OrderComparator;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -77,6 +78,9 @@ abstract class TransactionFixture {
 	final DataSourceTransactionManager manager = manager(this.database);
 
 	final CapturedLog log = new CapturedLog("io.distributedlock");
+
+	/** The beans that the advisors of later shops can find. */
+	BeanFactory beans;
 
 	Shop shop = shop(OnActiveTransaction.DEFER);
 
@@ -151,8 +155,10 @@ abstract class TransactionFixture {
 	Advisor advisor(OnActiveTransaction mode) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE, mode,
 				true, null);
-		return new DefaultDistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text, () -> false,
-				List::of);
+		DefaultDistributedLockAdvisor advisor = new DefaultDistributedLockAdvisor(() -> this.engine, () -> settings,
+				(text) -> text, () -> false, List::of);
+		advisor.setBeanFactory(this.beans);
+		return advisor;
 	}
 
 	Shop shop(OnActiveTransaction mode) {

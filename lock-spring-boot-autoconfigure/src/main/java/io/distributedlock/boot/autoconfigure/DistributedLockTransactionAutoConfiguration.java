@@ -6,6 +6,7 @@ import io.distributedlock.boot.autoconfigure.transaction.InheritedTransactionMan
 import io.distributedlock.boot.autoconfigure.transaction.RoutedViewCheck;
 import io.distributedlock.boot.autoconfigure.transaction.TransactionGuardPostProcessor;
 import io.distributedlock.spring.LockTransactionGuard;
+import io.distributedlock.spring.transaction.OverflowingPools;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.HierarchicalBeanFactory;
@@ -48,6 +49,20 @@ public final class DistributedLockTransactionAutoConfiguration {
 	static InheritedTransactionManagers inheritedTransactionManagers(LockTransactionGuard guard,
 			BeanFactory beanFactory) {
 		return new InheritedTransactionManagers(guard, (HierarchicalBeanFactory) beanFactory);
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(
+			name = { "com.zaxxer.hikari.HikariDataSource", "org.springframework.jdbc.datasource.DelegatingDataSource" })
+	static class HikariConfiguration {
+
+		@Bean
+		@ConditionalOnMissingBean
+		@Lazy(false)
+		static OverflowingPools lockOverflowingPools() {
+			return new OverflowingPools();
+		}
+
 	}
 
 	@Configuration(proxyBeanMethods = false)

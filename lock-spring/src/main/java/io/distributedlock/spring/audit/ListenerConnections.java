@@ -45,8 +45,8 @@ final class ListenerConnections {
 			return Stream.empty();
 		}
 		String problem = "the listener keeps its caller's connection while it waits for the lock '"
-				+ Printable.of(operation.name()) + "', and REQUIRES_NEW needs a second one, because " + reason
-				+ ". Concurrent callers could exhaust the pool and lose their events.";
+				+ Printable.of(operation.name()) + "', and REQUIRES_NEW needs a second one from the same pool, because "
+				+ reason + ". Concurrent callers could exhaust the pool and lose their events.";
 		return Stream.of(Finding.error(operation.location(), problem, MOVE_BODY + ASYNC));
 	}
 

@@ -8,7 +8,6 @@ import javax.sql.DataSource;
 import io.distributedlock.datasource.KnownDataSource;
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.aop.support.AopUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /**
@@ -35,32 +34,16 @@ public final class Connections {
 	 * @param mayBeLazy whether to accept a lazy proxy, which can have a replica
 	 */
 	public static boolean isSingle(@Nullable DataSource dataSource, boolean mayBeLazy) {
-		return poolOf(dataSource, mayBeLazy) != null;
-	}
-
-	/** Returns the pool of a {@linkplain #isSingle single} data source, or null. */
-	public static @Nullable DataSource poolOf(@Nullable DataSource dataSource, boolean mayBeLazy) {
 		if (dataSource == null) {
-			return null;
+			return false;
 		}
 		KnownDataSource known = KnownDataSource.of(dataSource.getClass());
 		return switch (known.kind()) {
-			case POOL -> dataSource;
+			case POOL -> true;
 			case WRAPPER ->
-				(mayBeLazy || known != KnownDataSource.LAZY_PROXY) ? poolOf(targetOf(dataSource), mayBeLazy) : null;
-			case UNPOOLED, ROUTER, UNKNOWN -> null;
+				(mayBeLazy || known != KnownDataSource.LAZY_PROXY) && isSingle(targetOf(dataSource), mayBeLazy);
+			case UNPOOLED, ROUTER, UNKNOWN -> false;
 		};
-	}
-
-	/**
-	 * Returns whether other code runs when a single data source provides a connection.
-	 */
-	public static boolean isIntercepted(@Nullable DataSource dataSource) {
-		if (dataSource == null || AopUtils.isAopProxy(dataSource)) {
-			return dataSource != null;
-		}
-		return (dataSource instanceof DelegatingDataSource proxy) ? isIntercepted(proxy.getTargetDataSource())
-				: KnownDataSource.of(dataSource.getClass()) == KnownDataSource.PROXY;
 	}
 
 	private static @Nullable DataSource targetOf(DataSource wrapper) {

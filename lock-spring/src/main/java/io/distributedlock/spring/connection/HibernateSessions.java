@@ -2,7 +2,6 @@ package io.distributedlock.spring.connection;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Objects;
 import java.util.function.Predicate;
 
 import javax.sql.DataSource;
@@ -14,11 +13,14 @@ import org.hibernate.SessionEventListener;
 import org.hibernate.SessionFactory;
 import org.hibernate.engine.jdbc.connections.spi.ConnectionProvider;
 import org.hibernate.engine.jdbc.spi.JdbcCoordinator;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.jdbc.ReturningWork;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.jdbc.support.JdbcUtils;
+import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -79,54 +81,37 @@ public final class HibernateSessions {
 	}
 
 	/**
-	 * Returns the connection of a finished transaction, or {@code null} if a new session
-	 * must not use it.
+	 * Returns whether a factory is Hibernate's, and has no tenant connection provider.
 	 */
-	public static @Nullable Connection lendableConnection(Object holder) {
-		SessionImplementor finished = find(holder);
-		if (finished == null || !finished.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
-				|| isReading(finished)) {
-			return null;
-		}
-		Connection connection = connection(finished);
-		try (Session next = openSession(finished, connection)) {
-			// Hibernate may have selected the connection for the tenant.
-			return Objects.equals(next.getTenantIdentifier(), finished.getTenantIdentifier()) ? connection : null;
-		}
+	public static boolean usesDataSource(Object factory) {
+		return ((EntityManagerFactoryInfo) factory)
+			.getNativeEntityManagerFactory() instanceof SessionFactoryImplementor sessions
+				&& dataSource(sessions) != null;
 	}
 
-	/** Returns whether the session's connections do not come from a data source. */
-	public static boolean hasTenantProvider(Object holder) {
-		return dataSource(Objects.requireNonNull(find(holder))) == null;
+	/** Returns whether a new session of a factory can belong to a tenant. */
+	public static boolean hasTenants(Object factory) {
+		return ((SessionFactoryImplementor) sessionFactory(factory)).getCurrentTenantIdentifierResolver() != null;
 	}
 
-	/** Returns whether the session of a holder belongs to a tenant. */
-	public static boolean hasTenant(Object holder) {
-		return Objects.requireNonNull(find(holder)).getTenantIdentifier() != null;
-	}
-
-	/**
-	 * Returns the holder of a new session of the same factory. The caller closes it.
-	 * @param onClose runs when the session is closed
-	 */
+	/** Returns the holder of a new session, whose end closes the connection. */
 	@SuppressWarnings("serial")
-	public static Object openOn(Connection connection, Object holder, @Nullable Runnable onClose) {
-		Session session = openSession(Objects.requireNonNull(find(holder)), connection);
-		if (onClose != null) {
-			session.addEventListeners(new SessionEventListener() {
-				@Override
-				public void end() {
-					onClose.run();
-				}
-			});
-		}
+	public static Object openOn(Connection connection, Object factory) {
+		Session session = sessionFactory(factory).withOptions().connection(connection).openSession();
+		session.addEventListeners(new SessionEventListener() {
+
+			@Override
+			public void end() {
+				JdbcUtils.closeConnection(connection);
+			}
+
+		});
 		return new EntityManagerHolder(session);
 	}
 
-	private static Session openSession(SessionImplementor finished, Connection connection) {
-		// The return types of the factory's subtype differ between Hibernate's versions.
-		SessionFactory factory = finished.getFactory();
-		return factory.withOptions().connection(connection).openSession();
+	// The return types of the factory's subtype differ between Hibernate's versions.
+	private static SessionFactory sessionFactory(Object factory) {
+		return (SessionFactory) ((EntityManagerFactoryInfo) factory).getNativeEntityManagerFactory();
 	}
 
 	/** Unlike {@code doWork}, this cannot release a connection that is in use. */
@@ -194,7 +179,11 @@ public final class HibernateSessions {
 
 	/** Returns {@code null} with Hibernate's multi-tenancy. */
 	public static @Nullable DataSource dataSource(SessionImplementor session) {
-		ConnectionProvider provider = session.getFactory().getServiceRegistry().getService(ConnectionProvider.class);
+		return dataSource(session.getFactory());
+	}
+
+	private static @Nullable DataSource dataSource(SessionFactoryImplementor factory) {
+		ConnectionProvider provider = factory.getServiceRegistry().getService(ConnectionProvider.class);
 		return (provider != null && provider.isUnwrappableAs(DataSource.class)) ? provider.unwrap(DataSource.class)
 				: null;
 	}

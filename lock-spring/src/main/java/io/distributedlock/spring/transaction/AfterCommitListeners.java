@@ -5,21 +5,19 @@ import java.lang.reflect.Method;
 import javax.sql.DataSource;
 
 import io.distributedlock.datasource.KnownDataSource;
-import io.distributedlock.spring.connection.Connections;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
-import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.config.TaskManagementConfigUtils;
 import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalEventListener;
 
 /**
- * Recognizes, at startup, the listeners that can never use an {@link IdleConnection}.
+ * Recognizes, at startup, the listeners that can never use a {@link CallbackResource}.
  * Each call of such a listener holds one connection and waits for another. If these calls
  * fill the pool, they all time out, and Spring only logs their exceptions.
  * <p>
@@ -41,13 +39,15 @@ public final class AfterCommitListeners {
 	 */
 	public static @Nullable String reasonForSecondConnection(Method method, Class<?> type, BeanFactory beans) {
 		Object resource = new DeclaredTransactions(beans).resourceOfNewTransaction(method, type);
-		if (resource instanceof DataSource source) {
-			return reason(source, true);
+		DataSource source = CallbackResource.dataSourceOf(resource);
+		if (resource == null || source == null || !mayBePooled(source)) {
+			return null;
 		}
-		if (DatabaseResources.JPA && resource instanceof EntityManagerFactoryInfo factory) {
-			return reason(factory.getDataSource(), JpaManagers.openPlainSessions(factory, beans));
+		if (CallbackResource.poolOf(source, false) == null) {
+			return source.getClass().getName() + " is not a plain HikariCP pool";
 		}
-		return null;
+		return (resource == source || CallbackResource.hasPlainSessions(resource, beans)) ? null
+				: "the JpaTransactionManager or its factory customizes each new EntityManager or its connection";
 	}
 
 	private static boolean isAfterTransaction(Method method) {
@@ -62,16 +62,6 @@ public final class AfterCommitListeners {
 				|| beans.containsBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME);
 		return enabled && (AnnotatedElementUtils.hasAnnotation(method, Async.class)
 				|| AnnotatedElementUtils.hasAnnotation(type, Async.class));
-	}
-
-	private static @Nullable String reason(@Nullable DataSource source, boolean plainManager) {
-		if (source == null || !mayBePooled(source)) {
-			return null;
-		}
-		if (!Connections.isSingle(source, true)) {
-			return source.getClass().getName() + " may select another database or tenant for each connection";
-		}
-		return plainManager ? null : "the JpaTransactionManager or its factory customizes each new EntityManager";
 	}
 
 	private static boolean mayBePooled(@Nullable DataSource source) {

@@ -19,20 +19,13 @@ public record PrivateField(String type, String name) {
 	public static final PrivateField READ_ONLY_DATA_SOURCE = new PrivateField(
 			"org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy", "readOnlyDataSource");
 
-	static final PrivateField JPA_TRANSACTION_DATA = new PrivateField(
-			"org.springframework.orm.jpa.JpaTransactionManager$JpaTransactionObject", "transactionData");
-
-	static final PrivateField HIBERNATE_PREVIOUS_ISOLATION = new PrivateField(
-			"org.springframework.orm.jpa.vendor.HibernateJpaDialect$SessionTransactionData", "previousIsolationLevel");
-
 	static final PrivateField MONGO_SESSION = new PrivateField("org.springframework.data.mongodb.MongoResourceHolder",
 			"session");
 
 	/**
 	 * All fields, for the hints of native images and the tests of each Spring version.
 	 */
-	public static final List<PrivateField> ALL = List.of(READ_ONLY_DATA_SOURCE, JPA_TRANSACTION_DATA,
-			HIBERNATE_PREVIOUS_ISOLATION, MONGO_SESSION);
+	public static final List<PrivateField> ALL = List.of(READ_ONLY_DATA_SOURCE, MONGO_SESSION);
 
 	/**
 	 * Returns the value of this field in an instance of the declaring class.

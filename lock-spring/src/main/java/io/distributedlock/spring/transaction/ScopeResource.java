@@ -1,14 +1,13 @@
 package io.distributedlock.spring.transaction;
 
 import java.sql.Connection;
-import java.sql.SQLException;
 
 import javax.sql.DataSource;
 
 import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.orm.jpa.EntityManagerFactoryUtils;
 import org.springframework.orm.jpa.EntityManagerHolder;
-import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.ResourceHolderSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -26,25 +25,9 @@ final class ScopeResource extends ResourceHolderSynchronization<ResourceHolderSu
 		this.cleanUp = cleanUp;
 	}
 
-	/**
-	 * Binds a loan, and enables its auto-commit until the scope ends.
-	 * @param idle the connection of the finished transaction. Its auto-commit shows inner
-	 * transactions that it has no uncommitted statement.
-	 */
-	static void bindConnection(DataSource dataSource, Loan loan, Connection idle) throws SQLException {
-		boolean idleAutoCommit = idle.getAutoCommit();
-		boolean loanAutoCommit = loan.connection().getAutoCommit();
-		bind(dataSource, new ConnectionHolder(loan.connection()), () -> {
-			try {
-				restoreAutoCommit(idle, idleAutoCommit);
-				restoreAutoCommit(loan.connection(), loanAutoCommit);
-			}
-			finally {
-				loan.end();
-			}
-		});
-		idle.setAutoCommit(true);
-		loan.connection().setAutoCommit(true);
+	/** Binds a connection, which is closed when the scope ends. */
+	static void bindConnection(DataSource dataSource, Connection connection) {
+		bind(dataSource, new ConnectionHolder(connection), () -> JdbcUtils.closeConnection(connection));
 	}
 
 	/** Binds the holder of an entity manager, which is closed when the scope ends. */
@@ -57,15 +40,6 @@ final class ScopeResource extends ResourceHolderSynchronization<ResourceHolderSu
 		holder.setSynchronizedWithTransaction(true);
 		TransactionSynchronizationManager.bindResource(key, holder);
 		TransactionSynchronizationManager.registerSynchronization(new ScopeResource(key, holder, cleanUp));
-	}
-
-	private static void restoreAutoCommit(Connection connection, boolean autoCommit) {
-		try {
-			connection.setAutoCommit(autoCommit);
-		}
-		catch (SQLException ex) {
-			throw new TransactionSystemException("Could not restore the auto-commit mode of the connection", ex);
-		}
 	}
 
 	@Override

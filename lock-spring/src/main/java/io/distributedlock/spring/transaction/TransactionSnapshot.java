@@ -98,17 +98,6 @@ final class TransactionSnapshot {
 		return false;
 	}
 
-	/** Returns whether the driver confirms that the transaction has executed nothing. */
-	static boolean isKnownToBeEmpty(Connection connection) {
-		try {
-			return Boolean.FALSE.equals(hasBegun(connection));
-		}
-		catch (SQLException | ReflectiveOperationException ex) {
-			logger.debug("The state of a transaction could not be read from the JDBC driver", ex);
-			return false;
-		}
-	}
-
 	/** Returns {@code null} for an unknown driver. */
 	private static @Nullable Boolean hasBegun(Connection connection) throws SQLException, ReflectiveOperationException {
 		for (Driver driver : DRIVERS) {

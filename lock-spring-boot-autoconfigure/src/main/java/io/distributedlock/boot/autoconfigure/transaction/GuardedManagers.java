@@ -7,7 +7,7 @@ import java.util.Collection;
 import java.util.List;
 
 import io.distributedlock.spring.LockTransactionGuard;
-import io.distributedlock.spring.transaction.ConnectionLender;
+import io.distributedlock.spring.transaction.ConnectionSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,7 +31,7 @@ final class GuardedManagers {
 	}
 
 	/**
-	 * Adds the guard and a {@link ConnectionLender} as listeners, unless they are
+	 * Adds the guard and a {@link ConnectionSupplier} as listeners, unless they are
 	 * present.
 	 * @return the added listeners
 	 */
@@ -43,8 +43,8 @@ final class GuardedManagers {
 			added.add(guard);
 		}
 		if (manager instanceof ResourceTransactionManager resources
-				&& present.stream().noneMatch(ConnectionLender.class::isInstance)) {
-			added.add(new ConnectionLender(resources, beans));
+				&& present.stream().noneMatch(ConnectionSupplier.class::isInstance)) {
+			added.add(new ConnectionSupplier(resources, beans));
 		}
 		if (!added.isEmpty()) {
 			// A copy, since what the application has set may be unmodifiable.

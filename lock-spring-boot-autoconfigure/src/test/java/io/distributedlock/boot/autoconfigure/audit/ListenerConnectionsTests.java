@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
@@ -96,6 +97,14 @@ class ListenerConnectionsTests {
 		runner(new DelegatingDataSource(this.pool)).withBean(NewTransaction.class)
 			.withInitializer(ListenerConnectionsTests::initializeLazily)
 			.run((context) -> assertThat(AuditedApplications.errors(context)).contains("DelegatingDataSource"));
+	}
+
+	@Test
+	void interceptedPoolFailsStartup() {
+		ProxyFactory intercepted = new ProxyFactory(this.pool);
+		intercepted.setProxyTargetClass(true);
+		runner((DataSource) intercepted.getProxy()).withBean(NewTransaction.class)
+			.run((context) -> assertThat(AuditedApplications.errors(context)).contains("not a plain HikariCP pool"));
 	}
 
 	@Test

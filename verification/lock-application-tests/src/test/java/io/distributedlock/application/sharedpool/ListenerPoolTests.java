@@ -33,8 +33,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
- * Waiting after-commit callbacks keep their connections. The holder must therefore need
- * no second one, regardless of where its transaction begins.
+ * Waiting after-commit callbacks keep their connections. The holder must therefore not
+ * wait for the pool, regardless of where its transaction begins.
  */
 @Tag("gate")
 @TestInstance(Lifecycle.PER_CLASS)
@@ -52,8 +52,8 @@ class ListenerPoolTests {
 
 	@BeforeAll
 	void start() {
-		this.application = new PoolApplication("distributed-lock.store=redis", "distributed-lock.jdbc.enabled=false",
-				"spring.datasource.hikari.maximum-pool-size=" + CONNECTIONS,
+		this.application = PoolApplication.unwatched("distributed-lock.store=redis",
+				"distributed-lock.jdbc.enabled=false", "spring.datasource.hikari.maximum-pool-size=" + CONNECTIONS,
 				"spring.datasource.hikari.auto-commit=" + autoCommit(),
 				"spring.jpa.properties.hibernate.connection.provider_disables_autocommit=" + !autoCommit());
 	}
@@ -76,7 +76,7 @@ class ListenerPoolTests {
 
 	@ParameterizedTest
 	@MethodSource("shapes")
-	void newTransactionsCommitAndRollBackWithoutASecondConnection(Way way, boolean jpa, boolean readOnly) {
+	void newTransactionsCommitAndRollBackOnAFullPool(Way way, boolean jpa, boolean readOnly) {
 		int sold = this.application.sold();
 		this.application.occupy("dataSource", CONNECTIONS - 1);
 		afterCommit(jpa, readOnly, () -> lock(way, () -> {
@@ -89,7 +89,7 @@ class ListenerPoolTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
-	void statementsAfterAReadOnlyTransactionCommitWithoutASecondConnection(boolean jpa) {
+	void statementsAfterAReadOnlyTransactionCommitOnAFullPool(boolean jpa) {
 		int sold = this.application.sold();
 		this.application.occupy("dataSource", CONNECTIONS - 1);
 		afterCommit(jpa, true, () -> lock(Way.ANNOTATION, () -> {

@@ -6,12 +6,15 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -24,6 +27,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 @Tag("gate")
 @TestInstance(Lifecycle.PER_CLASS)
+@TestMethodOrder(OrderAnnotation.class)
 class ListenerStateTests {
 
 	private static final int CONNECTIONS = 4;
@@ -50,15 +54,20 @@ class ListenerStateTests {
 	@ParameterizedTest
 	@CsvSource({ "search_path, pg_catalog, true", "search_path, pg_catalog, false", "role, pg_monitor, true",
 			"role, pg_monitor, false", "shop.tenant, red, true", "shop.tenant, red, false" })
-	void poolWithASpareConnectionHidesEverySetting(String name, String value, boolean jpa) {
+	void everySettingIsHiddenEvenIfThePoolIsFull(String name, String value, boolean jpa) {
+		assertIsolated(name, value, jpa);
+		this.application.occupy("dataSource", CONNECTIONS - 1);
 		assertIsolated(name, value, jpa);
 	}
 
-	@ParameterizedTest
-	@ValueSource(booleans = { true, false })
-	void fullPoolLendsTheConnectionInItsSchema(boolean jpa) {
-		this.application.occupy("dataSource", CONNECTIONS - 1);
-		assertIsolated("search_path", "pg_catalog", jpa);
+	@Test
+	@Order(Integer.MAX_VALUE)
+	void interceptedPoolProvidesASecondConnection() {
+		this.application.close();
+		this.application = PoolApplication.unwatched("distributed-lock.store=redis",
+				"distributed-lock.jdbc.enabled=false", "spring.profiles.active=logged");
+		assertIsolated("search_path", "pg_catalog", true);
+		assertIsolated("search_path", "pg_catalog", false);
 	}
 
 	private void assertIsolated(String name, String value, boolean jpa) {

@@ -16,7 +16,6 @@ import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import jakarta.persistence.PersistenceContext;
 import org.hibernate.Session;
-import org.hibernate.annotations.FilterDef;
 import org.hibernate.annotations.TenantId;
 import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
 import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTenantConnectionProviderImpl;
@@ -76,9 +75,10 @@ class TenantListenerTests {
 	}
 
 	@Test
-	void callForTheSameTenantUsesTheIdleConnection() {
-		List<Object> connections = writeAfterCommit(1, "t_red");
-		assertThat(connections.get(1)).isEqualTo(connections.get(0));
+	void callForTheSameTenantDoesNotSeeTheCallersSchema() {
+		List<Object> connections = writeAfterCommit(1, "t_red",
+				(entities) -> entities.unwrap(Session.class).doWork((each) -> each.setSchema("t_blue")));
+		assertThat(connections.get(1)).isNotEqualTo(connections.get(0));
 		assertThat(owners("t_red", 1)).containsExactly("t_red");
 	}
 
@@ -87,13 +87,6 @@ class TenantListenerTests {
 		writeAfterCommit(2, "t_blue");
 		assertThat(owners("t_blue", 2)).containsExactly("t_blue");
 		assertThat(owners("t_red", 2)).isEmpty();
-	}
-
-	@Test
-	void filterThatTheCallerHasEnabledDoesNotRequireASecondConnection() {
-		List<Object> connections = writeAfterCommit(3, "t_red",
-				(entities) -> entities.unwrap(Session.class).enableFilter("recent"));
-		assertThat(connections.get(1)).isEqualTo(connections.get(0));
 	}
 
 	@Test
@@ -196,7 +189,6 @@ class TenantListenerTests {
 	}
 
 	@Entity(name = "note")
-	@FilterDef(name = "recent", defaultCondition = "id > 100")
 	static class Note {
 
 		@Id

@@ -13,29 +13,26 @@ import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Obtains a {@link Loan} for each transaction that begins under a lock in a callback of a
- * finished transaction. Each manager needs a separate instance, because Spring does not
- * pass the manager to its listeners.
- * <p>
- * Two transactions never share uncommitted statements. Only the innermost transaction on
- * a database lends its connection, and only while no statement on it is uncommitted.
+ * Supplies each transaction that begins under a lock in a callback of a finished
+ * transaction with a {@link CallbackResource}. Each manager needs a separate instance,
+ * because Spring does not pass the manager to its listeners.
  */
-public final class ConnectionLender implements TransactionExecutionListener {
+public final class ConnectionSupplier implements TransactionExecutionListener {
 
-	private final WarningsOnce warnings = new WarningsOnce(ConnectionLender.class.getName());
+	private final WarningsOnce warnings = new WarningsOnce(ConnectionSupplier.class.getName());
 
 	private final ResourceTransactionManager manager;
 
 	private final @Nullable BeanFactory beans;
 
-	public ConnectionLender(ResourceTransactionManager manager, @Nullable BeanFactory beans) {
+	public ConnectionSupplier(ResourceTransactionManager manager, @Nullable BeanFactory beans) {
 		this.manager = manager;
 		this.beans = beans;
 	}
 
 	@Override
 	public void beforeBegin(TransactionExecution transaction) {
-		if (!Classpath.JDBC || !ThreadTransactions.hasLockedCallback() || !transaction.isNewTransaction()
+		if (!Classpath.JDBC || !ThreadTransactions.hasLockedCallback((_) -> true) || !transaction.isNewTransaction()
 				|| !(transaction instanceof DefaultTransactionStatus status)) {
 			return;
 		}
@@ -45,24 +42,18 @@ public final class ConnectionLender implements TransactionExecutionListener {
 		if (lease == null || TransactionSynchronizationManager.hasResource(resource)) {
 			return;
 		}
-		ThreadTransaction owner = ThreadTransactions.innermostOn(resource).orElse(null);
-		if (owner != null && owner.hasLockedCallback() && !lend(owner, status)) {
+		if (ThreadTransactions.hasLockedCallback((finished) -> finished.uses(resource)) && !supply(resource, status)) {
 			this.warnings.warn(lease.key().name(),
-					"{} begins a transaction under the lock '{}' in a callback of a transaction whose connection it"
-							+ " cannot use. Concurrent callers can exhaust the connection pool. Make the callback"
+					"{} begins a transaction under the lock '{}' in a callback of another transaction, and needs a"
+							+ " second connection. Concurrent callers can exhaust the connection pool. Make the callback"
 							+ " asynchronous with @Async, and pass the tenant or routing key to it.",
 					status.getTransactionName().isEmpty() ? "The application" : status.getTransactionName());
 		}
 	}
 
-	private boolean lend(ThreadTransaction owner, DefaultTransactionStatus status) {
-		IdleConnection connection = owner.idleConnection(this.beans);
-		Loan loan = (connection != null && connection.suits(this.manager)) ? connection.lendTo(status.getTransaction())
-				: null;
-		if (loan != null) {
-			owner.lent(status, loan);
-		}
-		return loan != null;
+	private boolean supply(Object key, DefaultTransactionStatus status) {
+		CallbackResource resource = CallbackResource.of(key, status.isReadOnly(), this.beans);
+		return resource != null && resource.supply(this.manager, status.getTransaction());
 	}
 
 }
