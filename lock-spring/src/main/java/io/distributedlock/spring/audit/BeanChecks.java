@@ -23,7 +23,7 @@ public final class BeanChecks implements StartupCheck {
 			Interception::checkProxy, LifecycleMethods::check, LazyResults::check,
 			FrameworkParameters::checkDataLoaders, IneffectiveAttributes::checkMessages, AdviceOrder::check,
 			ReadOnlyTransactions::check, FrameworkParameters::checkObservers, IneffectiveAttributes::checkWaitTimes,
-			FuturePropagation::check, ListenerConnections::check, KafkaListeners::check, EarlyProxies::check,
+			FuturePropagation::check, ListenerConnections::check, EarlyProxies::check,
 			JobChecks::check, oncePerClass(SelfCalls::check));
 
 	@Override
