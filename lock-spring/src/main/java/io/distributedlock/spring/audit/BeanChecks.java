@@ -23,8 +23,8 @@ public final class BeanChecks implements StartupCheck {
 			Interception::checkProxy, LifecycleMethods::check, LazyResults::check,
 			FrameworkParameters::checkDataLoaders, IneffectiveAttributes::checkMessages, AdviceOrder::check,
 			ReadOnlyTransactions::check, FrameworkParameters::checkObservers, IneffectiveAttributes::checkWaitTimes,
-			FuturePropagation::check, ListenerConnections::check, EarlyProxies::check,
-			JobChecks::check, oncePerClass(SelfCalls::check));
+			FuturePropagation::check, ListenerConnections::check, EarlyProxies::check, JobChecks::check,
+			oncePerClass(SelfCalls::check));
 
 	@Override
 	public Stream<Finding> check(Application application) {

@@ -72,8 +72,8 @@ public final class LockProblemDetails {
 
 	private ResponseEntity<ProblemDetail> contention(@Nullable LockNotAcquiredException rejection, Locale locale) {
 		String userMessage = (rejection != null) ? rejection.userMessage(locale) : null;
-		String detail = (userMessage != null) ? userMessage : detail("contention",
-				"The request conflicts with a current or earlier request.", locale);
+		String detail = (userMessage != null) ? userMessage
+				: detail("contention", "The request conflicts with a current or earlier request.", locale);
 		ProblemDetail problem = problem(this.properties.contentionStatus(), detail);
 		problem.setProperty("earlierCallCompleted", rejection != null && rejection.earlierCallCompleted());
 		boolean invitesRetry = problem.getStatus() == 429 || problem.getStatus() == 503;
