@@ -80,7 +80,8 @@ class KeyShapesTests {
 				.isThrownBy(() -> parse(row.method(), row.parts()))
 				.satisfies((ex) -> {
 					assertSuggestionWorks(row, ex.action());
-					assertThat(ex.action()).endsWith("To keep the current lock, write name = \"${:n}\".");
+					assertThat(ex.action())
+						.endsWith("To accept this risk and keep the current lock, write name = \"${:n}\".");
 					assertThat(confirmedKey(row.method(), row.parts()).name()).isEqualTo("n");
 				});
 			case "warned" -> assertThat(warnings(parse(row.method(), row.parts()))).singleElement()

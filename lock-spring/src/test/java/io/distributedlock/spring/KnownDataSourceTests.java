@@ -32,9 +32,9 @@ class KnownDataSourceTests {
 	void poolIsFoundOnlyBehindTransparentWrappers() {
 		try (HikariDataSource pool = new HikariDataSource()) {
 			DataSource lazy = new TransactionAwareDataSourceProxy(new LazyConnectionDataSourceProxy(pool));
-			assertThat(Connections.poolOf(lazy, true)).isSameAs(pool);
-			assertThat(Connections.poolOf(lazy, false)).isNull();
-			assertThat(Connections.poolOf(new DelegatingDataSource(pool), true)).isNull();
+			assertThat(Connections.isSingle(lazy, true)).isTrue();
+			assertThat(Connections.isSingle(lazy, false)).isFalse();
+			assertThat(Connections.isSingle(new DelegatingDataSource(pool), true)).isFalse();
 		}
 	}
 

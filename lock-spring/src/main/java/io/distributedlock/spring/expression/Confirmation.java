@@ -25,8 +25,8 @@ public record Confirmation(boolean given, String advice) {
 	 * @param nameInKey whether that name is written as the first part of the key
 	 */
 	public static Confirmation missing(String name, boolean nameInKey) {
-		return new Confirmation(false, "To keep the current lock, write name = \"" + PREFIX + name + "}\""
-				+ (nameInKey ? " and remove that text from the key." : "."));
+		return new Confirmation(false, "To accept this risk and keep the current lock, write name = \"" + PREFIX + name
+				+ "}\"" + (nameInKey ? " and remove that text from the key." : "."));
 	}
 
 	/**

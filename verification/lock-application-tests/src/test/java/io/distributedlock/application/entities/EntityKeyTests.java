@@ -136,7 +136,7 @@ class EntityKeyTests {
 	private static void assertRejected(Runnable call, String entity) {
 		assertThatIllegalArgumentException().isThrownBy(call::run)
 			.withMessageContainingAll("a stored bank." + entity, "Append .id", "LockKeyConverter<" + entity + ">",
-					"To keep the current lock, write name = \"${:");
+					"To accept this risk and keep the current lock, write name = \"${:");
 	}
 
 	private static Class<?> type(String name) {
