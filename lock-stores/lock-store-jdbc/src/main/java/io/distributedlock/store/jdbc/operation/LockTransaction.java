@@ -100,12 +100,8 @@ public final class LockTransaction implements Route {
 	@Override
 	public List<Runnable> run(Session session, List<Operation<?>> operations, boolean wait, long deadline)
 			throws SQLException {
-		List<String> keys = operations.stream().map(Operation::id).distinct().toList();
-		long millis = Math.max(1, (deadline - System.nanoTime()) / 1_000_000);
 		long sent = System.nanoTime();
-		LockReader.Reading reading = (wait && operations.stream().anyMatch(Operation::isForbiddenLate))
-				? this.reader.readToAcquire(session, keys.get(0), millis)
-				: this.reader.read(session, keys, wait, millis);
+		LockReader.Reading reading = read(session, operations, wait && !prefersSnapshot(operations), deadline);
 		this.clock.observe(reading.now(), reading.sent(sent), System.nanoTime());
 		Map<String, LockRow> rows = reading.rows();
 		Rules rules = Rules.of(this.options, this.signals.areWanted());
@@ -139,6 +135,26 @@ public final class LockTransaction implements Route {
 		Set<String> omitted = finish(session, List.copyOf(touched), urgent, reading.now(), deadline);
 		answers.keySet().removeIf((operation) -> omitted.contains(operation.id()));
 		return List.copyOf(answers.values());
+	}
+
+	/**
+	 * Returns whether a locked row is skipped once, so that a new snapshot can queue the
+	 * caller (rule D44). Instances that all waited for the row would each keep it locked
+	 * for several round trips, until the last ones timed out.
+	 */
+	private boolean prefersSnapshot(List<Operation<?>> operations) {
+		return this.reader.acceptsSnapshots() && operations.size() == 1
+				&& operations.get(0) instanceof Operations.Acquire acquire && !acquire.skipped
+				&& acquire.expectation() != Expectation.REJECTION;
+	}
+
+	private LockReader.Reading read(Session session, List<Operation<?>> operations, boolean wait, long deadline)
+			throws SQLException {
+		List<String> keys = operations.stream().map(Operation::id).distinct().toList();
+		long millis = Math.max(1, (deadline - System.nanoTime()) / 1_000_000);
+		return (wait && operations.stream().anyMatch(Operation::isForbiddenLate))
+				? this.reader.readToAcquire(session, keys.get(0), millis)
+				: this.reader.read(session, keys, wait, millis);
 	}
 
 	/**

@@ -34,6 +34,11 @@ public interface LockReader {
 		return List.of();
 	}
 
+	/** Returns whether the server accepts the snapshots of MySQL and MariaDB. */
+	default boolean acceptsSnapshots() {
+		return false;
+	}
+
 	/**
 	 * Locks and reads.
 	 * @param keys sorted

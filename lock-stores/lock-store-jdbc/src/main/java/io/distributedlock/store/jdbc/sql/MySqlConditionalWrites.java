@@ -36,7 +36,9 @@ public final class MySqlConditionalWrites {
 	}
 
 	/**
-	 * Adds an entry to the queue. The holder may have changed since the snapshot.
+	 * Adds an entry to the queue. The holder may have changed since the snapshot. A
+	 * shared row lock suffices, because new entries do not depend on each other. Many
+	 * instances can therefore share one disk sync (rule D44).
 	 */
 	public boolean join(Session session, LockRow row, Claim entry, long deadline) throws SQLException {
 		if (!row.read().wasWaited()) {
@@ -52,7 +54,7 @@ public final class MySqlConditionalWrites {
 			.of("INSERT INTO " + this.names.waiters() + " (lock_key, instance, attempt, since, expires_at)"
 					+ " SELECT g.k, ?, ?, ?, ? FROM ", entry.instance(), entry.attempt(), entry.since(),
 					entry.expiresAt())
-			.append(lockRow(row, condition, true, beforeHalfOf(row, entry.expiresAt(), deadline)))
+			.append(lockRow(row, condition, "LOCK IN SHARE MODE", beforeHalfOf(row, entry.expiresAt(), deadline)))
 			.append(" WHERE " + MySqlLockSql.BEFORE + "g.deadline"
 					+ " ON DUPLICATE KEY UPDATE attempt = ?, since = ?, expires_at = ?", entry.attempt(), entry.since(),
 					entry.expiresAt());
@@ -84,7 +86,7 @@ public final class MySqlConditionalWrites {
 	 */
 	public boolean handOver(Session session, LockRow row, Claim waiter, @Nullable Claim successor, boolean wait,
 			long deadline) throws SQLException {
-		Sql source = lockRow(row, isUnchanged("H", row.read()), wait, beforeHalfOf(row, row.expiresAt(), deadline));
+		Sql source = lockRow(row, isUnchanged("H", row.read()), forUpdate(wait), beforeHalfOf(row, row.expiresAt(), deadline));
 		if (!release(session, row, source, this.names.waiters(), waiter, successor, deadline)) {
 			return false;
 		}
@@ -110,7 +112,7 @@ public final class MySqlConditionalWrites {
 	 */
 	public boolean endShare(Session session, LockRow row, Claim share, boolean wait, long deadline)
 			throws SQLException {
-		Sql source = lockRow(row, isUnchanged("S", row.read()), wait, this.clock.at(deadline));
+		Sql source = lockRow(row, isUnchanged("S", row.read()), forUpdate(wait), this.clock.at(deadline));
 		return release(session, row, source, this.names.claims(), share, null, deadline);
 	}
 
@@ -153,13 +155,17 @@ public final class MySqlConditionalWrites {
 	 * Returns a table that has one row if the condition holds. The limit makes the server
 	 * compute it first, and the deadline is a column so that it is compared afterwards.
 	 */
-	private Sql lockRow(LockRow row, Sql condition, boolean wait, long limit) {
+	private Sql lockRow(LockRow row, Sql condition, String rowLock, long limit) {
 		return Sql
 			.of("(SELECT lock_key AS k, CAST(? AS SIGNED) AS deadline FROM " + this.names.locks()
 					+ " h FORCE INDEX (PRIMARY) WHERE lock_key = ? AND " + MySqlLockSql.WRITABLE + " AND ", limit,
 					row.key())
 			.append(condition)
-			.append(" LIMIT 1 FOR UPDATE" + (wait ? "" : " SKIP LOCKED") + ") g");
+			.append(" LIMIT 1 " + rowLock + ") g");
+	}
+
+	private static String forUpdate(boolean wait) {
+		return wait ? "FOR UPDATE" : "FOR UPDATE SKIP LOCKED";
 	}
 
 }

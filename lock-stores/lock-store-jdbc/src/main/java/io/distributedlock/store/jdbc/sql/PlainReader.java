@@ -29,6 +29,11 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean 
 	}
 
 	@Override
+	public boolean acceptsSnapshots() {
+		return this.usesUnion.get();
+	}
+
+	@Override
 	public Reading read(Session session, List<String> keys, boolean mayWait, long timeoutMillis) throws SQLException {
 		Connection connection = session.connection();
 		boolean wait = mayWait && !session.isReserve();
