@@ -52,8 +52,8 @@ final class QueuePace {
 			// The queue of an earlier wait may have been slow for reasons that are gone.
 			this.step = Math.min(this.step, USUAL_STEP);
 		}
-		else {
-			long each = (askedAt - this.aheadSince) / Math.max(1, this.ahead - position);
+		else if (position < this.ahead) {
+			long each = (askedAt - this.aheadSince) / (this.ahead - position);
 			this.step = Math.clamp(mostOf(each), SHORTEST_STEP, LONGEST_STEP);
 		}
 		if (position != this.ahead) {
