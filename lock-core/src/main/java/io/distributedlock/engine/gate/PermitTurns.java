@@ -113,13 +113,22 @@ final class PermitTurns {
 	 * @param waitTime the wait time of the first caller
 	 */
 	int entries(int callers, long waitTime) {
-		// A caller without an entry can wait for two passes through the store's queue.
-		double passes = (double) waitTime / Math.max(1, this.queueTime);
-		int callersPerEntry = (int) Math.min(this.rules.leases(), Math.min(1 / this.usage, 2 * passes));
-		if (callers < LONG_QUEUE || callersPerEntry < 2) {
+		if (callers < LONG_QUEUE || !servesSeveralCallers(waitTime)) {
 			return Integer.MAX_VALUE;
 		}
+		int callersPerEntry = callersPerEntry(waitTime);
 		return Math.max(1, (callers + callersPerEntry / 2) / callersPerEntry) + this.probes;
+	}
+
+	/** Returns whether a permit is likely to be passed on within its time slice. */
+	boolean servesSeveralCallers(long waitTime) {
+		return callersPerEntry(waitTime) > 1;
+	}
+
+	private int callersPerEntry(long waitTime) {
+		// A caller without an entry can wait for two passes through the store's queue.
+		double passes = (double) waitTime / Math.max(1, this.queueTime);
+		return (int) Math.min(this.rules.leases(), Math.min(1 / this.usage, 2 * passes));
 	}
 
 }

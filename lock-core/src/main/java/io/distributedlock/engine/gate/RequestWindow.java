@@ -46,6 +46,10 @@ final class RequestWindow {
 		return (this.slow && this.inFlight > 0) || (this.sequential && releasing);
 	}
 
+	boolean isSequential() {
+		return this.sequential;
+	}
+
 	/** Returns the number of requests in flight, including the new one. */
 	int begin() {
 		return ++this.inFlight;

@@ -253,11 +253,7 @@ class PermitHandoffTests extends VirtualTimeFixture {
 
 	@Test
 	void permitIsPassedWhileASequentialStoreIsBusyWithARelease() {
-		FaultyLockStore connection = this.clock.faulty(this.server.connect("busy"));
-		LockStore sequential = (LockStore) Proxy.newProxyInstance(getClass().getClassLoader(),
-				new Class<?>[] { SharedLockStore.class, SignallingLockStore.class, SequentialStore.class },
-				(_, method, arguments) -> method.invoke(connection.store(), arguments));
-		this.busy = engine((builder) -> builder.store(sequential));
+		FaultyLockStore connection = useSequentialStore();
 		arrive(PERMIT, 12);
 		steps(PERMIT, 30);
 		connection.resetCounts();
@@ -267,6 +263,30 @@ class PermitHandoffTests extends VirtualTimeFixture {
 			arrive(PERMIT, 1);
 		}
 		assertThat(connection.count(CommandKind.RELEASE_SHARED)).isOne();
+	}
+
+	@Test
+	void callerThatArrivesDuringAReleaseOnASequentialStoreWaitsForAHandoff() {
+		FaultyLockStore connection = useSequentialStore();
+		beginSlowRelease(connection, 1);
+		for (int i = 0; i < 20; i++) {
+			arrive(PERMIT, 1);
+			release();
+		}
+		assertThat(connection.count(CommandKind.ACQUIRE_SHARED)).isZero();
+		arrive(PERMIT, 1);
+		assertThat(this.waiting).hasSize(1);
+		this.clock.sleep(Duration.ofMillis(100));
+		assertThat(this.waiting.getFirst()).isCompleted();
+		finish();
+	}
+
+	@Test
+	void callerIsNotDelayedByAReleaseIfNoPermitCanBePassed() {
+		FaultyLockStore connection = useSequentialStore();
+		beginSlowRelease(connection, 0);
+		arrive(PERMIT, 1);
+		assertThat(connection.count(CommandKind.ACQUIRE_SHARED)).isOne();
 	}
 
 	@Test
@@ -331,6 +351,26 @@ class PermitHandoffTests extends VirtualTimeFixture {
 			settle();
 		}
 		finish();
+	}
+
+	private FaultyLockStore useSequentialStore() {
+		FaultyLockStore connection = this.clock.faulty(this.server.connect("busy"));
+		LockStore sequential = (LockStore) Proxy.newProxyInstance(getClass().getClassLoader(),
+				new Class<?>[] { SharedLockStore.class, SignallingLockStore.class, SequentialStore.class },
+				(_, method, arguments) -> method.invoke(connection.store(), arguments));
+		this.busy = engine((builder) -> builder.store(sequential));
+		return connection;
+	}
+
+	/** Begins a release of 100 ms after short holds, while no caller is waiting. */
+	private void beginSlowRelease(FaultyLockStore connection, int remainingHolders) {
+		arrive(PERMIT, 3);
+		while (this.holders.size() + this.waiting.size() > remainingHolders + 1) {
+			release();
+		}
+		connection.resetCounts();
+		connection.next(CommandKind.RELEASE_SHARED, Fault.delay(Duration.ofMillis(100)));
+		this.holders.removeFirst().releaseAsync();
 	}
 
 	/** Returns a lease that has just received its permit locally. */
