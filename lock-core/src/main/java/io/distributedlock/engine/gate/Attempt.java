@@ -46,6 +46,9 @@ final class Attempt {
 	/** When the previous time slice began, or else the wait of the first caller. */
 	long roundStart;
 
+	/** Whether the release of the previous time slice has queued this attempt. */
+	boolean followsSlice;
+
 	boolean sentBefore;
 
 	/** The store may have a queue entry, a reservation or a grant for it. */

@@ -12,6 +12,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.test.CommandKind;
+import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -127,9 +128,35 @@ class TimeSliceTests extends VirtualTimeFixture {
 			long sliceMillis) {
 		long millisecond = TimeUnit.MILLISECONDS.toNanos(1);
 		HandoffRules rules = new HandoffRules(64, 50 * millisecond);
-		assertThat(
-				rules.slice(roundMillis * millisecond, latencyMillis * millisecond, 3000 * millisecond) / millisecond)
+		long longestRound = HandoffRules.longestRound(3000 * millisecond, false);
+		assertThat(rules.slice(roundMillis * millisecond, latencyMillis * millisecond, longestRound) / millisecond)
 			.isEqualTo(sliceMillis);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "false, 1400, 0", "false, 1600, 1", "true, 2400, 0", "true, 2600, 1" })
+	void instanceThatHasSeenAWholeRoundKeepsLongSlicesForLonger(boolean hadSlice, long roundMillis, int releases)
+			throws Exception {
+		LockRequest request = REQUEST.withWaitTime(Duration.ofSeconds(3));
+		LockEngine locks = instance(64, SLICE);
+		this.store.otherwise((_) -> Fault.delay(Duration.ofMillis(10)));
+		Lease earlier = hadSlice ? locks.acquireAsync(request).get() : null;
+		CompletableFuture<Lease> remote = this.engine.acquireAsync(REQUEST);
+		this.clock.sleep(SLICE);
+		CompletableFuture<Lease> first = locks.acquireAsync(request);
+		locks.acquireAsync(request).thenAccept(Lease::releaseAsync);
+		if (earlier != null) {
+			earlier.close();
+		}
+		this.clock.sleep(Duration.ofMillis(roundMillis).minus(SLICE));
+		remote.get().close();
+		Lease holder = first.get();
+		this.clock.sleep(Duration.ofMillis(20));
+		locks.acquireAsync(request);
+		this.store.resetCounts();
+		holder.close();
+		this.clock.sleep(Duration.ofMillis(1));
+		assertThat(this.store.count(CommandKind.RELEASE_AND_ENQUEUE)).isEqualTo(releases);
 	}
 
 	private LockEngine instance(int leases, Duration slice) {
