@@ -15,7 +15,7 @@ part_engine() {
 }
 
 part_handoff() {
-  local code=(CommandResult GateRelease LeaseExtension 'Downgrade.(send|answered|failed|end)'
+  local code=(CommandResult GateRelease LeaseExtension 'LeaseRelease.(end|endAsync|endLocally|finish)' 'Downgrade.(send|answered|failed|end)'
     'Gate.(enterHeld|overtake|close|end|cool|acquired|granted|becameGrant|released|cooled|extended|rearmed|revoked|lost|lose)'
     'Gate.(handOn|begin|rearm|sendRearm|extendIfNeeded|release|endAttempt|expireIfDue|canShareAfter|downgrade|grantOf|goOnReading)'
     'KeyGate.(settle|forget|loseHold|unwatch|mayReenter|admits|limitAfterPause|isStillUnavailable|retryDelay)'
@@ -85,7 +85,7 @@ part_rows() {
 }
 
 part_transactions() {
-  local code=('LockTransaction.(run|decideOnSnapshot|decide|finish|commitInOneCall)' 'SnapshotDecisions.(run|decide|write)' Decision
+  local code=('LockTransaction.(run|prefersSnapshot|read|decideOnSnapshot|decide|finish|commitInOneCall)' 'SnapshotDecisions.(run|decide|write)' Decision
     LockRow.wereClaimsRead 'LockTables.(requireOneEach|insertAndCount)' 'MySqlLockStatements.(acquire|update)')
   local tests=({LockTables,LockTransaction,WriteCondition,SnapshotReply,ConditionalWrite,BatchedWrite,FastPath,RowCounts}Tests)
   timeout=15000 mutate_java $JDBC $JDBC $MARIADB

@@ -42,6 +42,14 @@ class QueuePaceTests {
 	}
 
 	@Test
+	void longHoldDoesNotLengthenThePause() {
+		long usual = poll(10);
+		for (int i = 0; i < 20; i++) {
+			assertThat(poll(10)).isEqualTo(usual);
+		}
+	}
+
+	@Test
 	void pauseIsShorterThanAReservation() {
 		for (int i = 0; i < 10; i++) {
 			assertThat(poll(800)).isLessThan(RESERVATION.toNanos());

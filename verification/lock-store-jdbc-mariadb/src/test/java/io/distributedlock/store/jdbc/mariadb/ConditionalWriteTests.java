@@ -194,6 +194,19 @@ class ConditionalWriteTests {
 	}
 
 	@Test
+	void newInstanceJoinsWhileAnotherOneIsJoining() throws SQLException {
+		holdElsewhere();
+		this.another.enqueue(KEY, this.third);
+		// The first command of an instance needs a transaction (rule D44).
+		try (Commands fresh = commands("fresh", this.pool); Connection joining = lockRow("LOCK IN SHARE MODE")) {
+			assertThat(fresh.enqueue(KEY, this.own))
+				.matches((reply) -> reply instanceof Refused refused && refused.queued());
+			joining.rollback();
+		}
+		assertThat(queue()).containsExactly("another", "fresh");
+	}
+
+	@Test
 	void callerDoesNotJoinIfItGetsTheRowAfterItsDeadline() throws SQLException {
 		holdElsewhere();
 		this.another.enqueue(KEY, this.third);
@@ -325,11 +338,15 @@ class ConditionalWriteTests {
 	}
 
 	private Connection lockRow() {
+		return lockRow("FOR UPDATE");
+	}
+
+	private Connection lockRow(String mode) {
 		try {
 			Connection connection = this.pool.getConnection();
 			connection.setAutoCommit(false);
 			try (Statement statement = connection.createStatement()) {
-				statement.execute("SELECT * FROM distributed_lock WHERE lock_key = '" + KEY.id() + "' FOR UPDATE");
+				statement.execute("SELECT * FROM distributed_lock WHERE lock_key = '" + KEY.id() + "' " + mode);
 			}
 			return connection;
 		}
