@@ -140,6 +140,12 @@ class PermitHandoffTests extends VirtualTimeFixture {
 		assertThat(this.tokens).doesNotHaveDuplicates();
 	}
 
+	@ParameterizedTest
+	@CsvSource({ "1, 0", "2, 150" })
+	void permitHasATimeSliceOnlyIfThatAllowsSeveralLeases(int leases, long slice) {
+		assertThat(new HandoffRules(leases, 50).permitSlice(0, 0, 10_000)).isEqualTo(slice);
+	}
+
 	@Test
 	void callersOfLongHoldsEachHaveAnEntry() {
 		arrive(PERMIT, 12);
@@ -278,6 +284,7 @@ class PermitHandoffTests extends VirtualTimeFixture {
 		assertThat(this.waiting).hasSize(1);
 		this.clock.sleep(Duration.ofMillis(100));
 		assertThat(this.waiting.getFirst()).isCompleted();
+		assertThat(connection.count(CommandKind.ACQUIRE_SHARED)).isOne();
 		finish();
 	}
 

@@ -86,7 +86,8 @@ public final class MySqlConditionalWrites {
 	 */
 	public boolean handOver(Session session, LockRow row, Claim waiter, @Nullable Claim successor, boolean wait,
 			long deadline) throws SQLException {
-		Sql source = lockRow(row, isUnchanged("H", row.read()), forUpdate(wait), beforeHalfOf(row, row.expiresAt(), deadline));
+		Sql source = lockRow(row, isUnchanged("H", row.read()), forUpdate(wait),
+				beforeHalfOf(row, row.expiresAt(), deadline));
 		if (!release(session, row, source, this.names.waiters(), waiter, successor, deadline)) {
 			return false;
 		}
