@@ -15,7 +15,7 @@ part_engine() {
 }
 
 part_handoff() {
-  local code=(CommandResult GateRelease LeaseExtension 'LeaseRelease.(end|endAsync|endLocally|finish)' 'Downgrade.(send|answered|failed|end)'
+  local code=(CommandResult GateRelease LeaseExtension LeaseRelease.finish 'Downgrade.(send|answered|failed|end)'
     'Gate.(enterHeld|overtake|close|end|cool|acquired|granted|becameGrant|released|cooled|extended|rearmed|revoked|lost|lose)'
     'Gate.(handOn|begin|rearm|sendRearm|extendIfNeeded|release|endAttempt|expireIfDue|canShareAfter|downgrade|grantOf|goOnReading)'
     'KeyGate.(settle|forget|loseHold|unwatch|mayReenter|admits|limitAfterPause|isStillUnavailable|retryDelay)'
