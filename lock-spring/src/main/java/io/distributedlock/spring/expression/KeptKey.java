@@ -3,6 +3,7 @@ package io.distributedlock.spring.expression;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -20,6 +21,10 @@ import org.springframework.util.function.SingletonSupplier;
 public final class KeptKey {
 
 	private static final String HAS_VALUE = "!T(org.springframework.util.ObjectUtils).isEmpty(%s)";
+
+	/** Like {@code ?: ''}, these calls state that a value may be missing. */
+	private static final Pattern EMPTY_DEFAULT = Pattern
+		.compile("\\.(orElse\\(|(toString|getOrDefault)\\(.+, ?)''\\)$");
 
 	private final ExpressionSite site;
 
@@ -57,7 +62,9 @@ public final class KeptKey {
 			return parts;
 		}
 		KeptKey key = new KeptKey(parts, site);
-		return parts.stream().map((part) -> part.inspectedBy(key::checkValue, key::checkClass)).toList();
+		return parts.stream()
+			.map((part) -> part.inspectedBy(key::checkValue, (value) -> key.checkClass(part, value)))
+			.toList();
 	}
 
 	private @Nullable Integer argument(String source) {
@@ -66,7 +73,7 @@ public final class KeptKey {
 
 	private void checkValue(String source, @Nullable Object value, @Nullable Object[] arguments) {
 		if (value == null || isMissing(value)) {
-			if (!isOptional(source, arguments)) {
+			if (!isOptional(source, arguments) && !EMPTY_DEFAULT.matcher(source).find()) {
 				this.site.confirmation().requireForCall(() -> describeMissing(source));
 			}
 			return;
@@ -108,9 +115,11 @@ public final class KeptKey {
 				+ values.map(HAS_VALUE::formatted).collect(Collectors.joining(" or ")) + "\".";
 	}
 
-	private void checkClass(Object value) {
+	private void checkClass(LockExpression part, Object value) {
 		for (Subtypes declared : this.subtypes.get()) {
-			if (declared.omits(value)) {
+			// Every value is an Object, also those of the other parts.
+			boolean applies = declared.type() != Object.class || declared.path().equals(part.toString());
+			if (applies && declared.omits(value)) {
 				this.site.confirmation()
 					.requireForCall(() -> declared.problem() + " This call has a " + value.getClass().getName()
 							+ ". Add the part \"" + declared.className() + "\" to the key.");

@@ -34,6 +34,9 @@ final class OverflowingPool extends AbstractDataSource {
 	/** The shortest time that HikariCP accepts. */
 	private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(10);
 
+	/** A callback keeps its connection while the callbacks of its own transaction run. */
+	private static final int NESTED_CALLBACKS = 8;
+
 	private final HikariDataSource pool;
 
 	private final LazyConnectionDataSourceProxy lazy = new LazyConnectionDataSourceProxy();
@@ -99,6 +102,7 @@ final class OverflowingPool extends AbstractDataSource {
 		HikariConfig settings = new HikariConfig();
 		this.pool.copyStateTo(settings);
 		settings.setPoolName(this.pool.getPoolName() + "-lock-overflow");
+		settings.setMaximumPoolSize(Math.clamp((long) NESTED_CALLBACKS * settings.getMaximumPoolSize(), 1, 100_000));
 		settings.setMinimumIdle(0);
 		settings.setIdleTimeout(IDLE_TIMEOUT.toMillis());
 		// The first borrower waits for a connection, instead of the constructor.
