@@ -174,6 +174,18 @@ class KeptKeyTests {
 			.isEqualTo(key(parse("texts", Map.of("name", "n", "key", key)), null, null));
 	}
 
+	@ParameterizedTest
+	@ValueSource(strings = { "(#request ?: '')", "T(java.util.Optional).ofNullable(#request).orElse('')",
+			"T(java.util.Objects).toString(#request, '')" })
+	void explicitEmptyDefaultIsAccepted(String part) {
+		assertThat(key(kept("refund", "#user + ':' + " + part), 1L, null, 10).parts()).containsExactly("1:");
+	}
+
+	@Test
+	void recordInOnePartIsNotTakenForTheObjectOfAnother() {
+		assertThat(key(kept("paid", "#paid", "#value"), new Paid(1), 7L).parts()).hasSize(2);
+	}
+
 	@Test
 	void missingValueIsAcceptedInAKeyOfAllArgumentsOrWithADefault() {
 		assertThat(key(kept("texts", "#id", "'v:' + #variant"), "1", null).parts()).containsExactly("1", "v:null");
@@ -351,6 +363,9 @@ class KeptKeyTests {
 		}
 
 		public void plugin(PluginId id) {
+		}
+
+		public void paid(Paid paid, Object value) {
 		}
 
 		public void any(Object value) {

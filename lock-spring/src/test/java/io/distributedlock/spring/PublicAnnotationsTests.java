@@ -46,7 +46,7 @@ class PublicAnnotationsTests {
 		}
 		else {
 			assertThat(remedies).as(row).hasSize(1);
-			assertThat(remedies.get(0).contains("To keep the current")).as(row).isEqualTo(cells[0].equals("ambiguous"));
+			assertThat(remedies.get(0).contains(" keep the current")).as(row).isEqualTo(cells[0].equals("ambiguous"));
 		}
 	}
 

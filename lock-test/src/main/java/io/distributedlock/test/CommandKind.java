@@ -80,7 +80,7 @@ public enum CommandKind {
 	}
 
 	static @Nullable CommandKind ofMethod(String name) {
-		return BY_METHOD.get(name);
+		return name.equals("releaseDetached") ? RELEASE : BY_METHOD.get(name);
 	}
 
 	/** Returns the kind of the single commands of a batch. */

@@ -165,6 +165,24 @@ class ListenerPoolTests {
 		assertThat(this.application.sold() - sold).isEqualTo(requests.size());
 	}
 
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void chainOfCallbacksThatIsLongerThanThePoolLosesNoEvent(boolean jpa) {
+		int sold = this.application.sold();
+		this.application.occupy("dataSource", CONNECTIONS - 1);
+		afterCommit(jpa, false, () -> sellInChain(jpa, CONNECTIONS + 1));
+		assertThat(this.application.sold() - sold).isEqualTo(CONNECTIONS + 1);
+	}
+
+	private void sellInChain(boolean jpa, int length) {
+		lock(Way.ANNOTATION, () -> separately(jpa, () -> {
+			sell(jpa);
+			if (length > 1) {
+				PoolApplication.afterCommit(() -> sellInChain(jpa, length - 1));
+			}
+		}));
+	}
+
 	private void afterCommit(boolean jpa, boolean readOnly, Runnable callback) {
 		TransactionTemplate caller = this.application.transactions(jpa);
 		caller.setReadOnly(readOnly);
