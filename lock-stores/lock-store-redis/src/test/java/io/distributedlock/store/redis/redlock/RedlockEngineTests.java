@@ -195,7 +195,9 @@ class RedlockEngineTests {
 		logger.info("3 of 5 servers frozen, then killed, under 16 threads: {}, longest call {} ms", outcomes,
 				longest.get() / 1_000_000);
 		assertThat(unexpected).isEmpty();
-		assertThat(Duration.ofNanos(longest.get())).isLessThan(wait.plus(command).plusSeconds(2));
+		// A call waits for the pause of the restarted servers.
+		Duration pause = Duration.ofSeconds(5);
+		assertThat(Duration.ofNanos(longest.get())).isLessThan(wait.plus(command).plus(pause).plusMillis(500));
 		await().atMost(Duration.ofSeconds(10)).until(this::nothingIsLeft);
 	}
 
