@@ -357,7 +357,8 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 	public CompletionStage<ReleaseReply> releaseDetached(ReleaseCommand command) {
 		// During a pause, a missing record may still be restored.
 		return delete(new Deletion.Release(command.key(), command.attempt()),
-				(context) -> new ReleaseOperation(context, command, deadline(command.timeout())), (reply) -> true);
+				(context) -> ReleaseOperation.ofDetachedLock(context, command, deadline(command.timeout())),
+				(reply) -> true);
 	}
 
 	@Override

@@ -94,6 +94,10 @@ local function release(k, asked)
   if type(record) == 'table' or not is_held_by(record, sub(asked, 3, 24)) then
     return unusable(record) or 'N'
   end
+  if sub(asked, 2, 2) == 'd' then
+    -- The instance that has written a detached lock would restore it on a new primary.
+    signal(channels .. sub(record, 57), 'x', sub(asked, 3, 24), KEYS[k], id_offset)
+  end
   local keep = sub(asked, 25)
   if keep ~= '' then
     call('PEXPIRE', KEYS[k], keep)

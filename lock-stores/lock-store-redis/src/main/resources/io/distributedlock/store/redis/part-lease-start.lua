@@ -8,7 +8,8 @@
 --   for each acquire, since arguments are what costs most, one only: short: record of a holder up to the attempt (24); it
 --   is new and wants one token. Or long: not after, n, s or p, 1 if the attempt was sent before, else 0, tokens (4), record
 --   of a holder up to the attempt (24), ttl
---   for each release: record of its holder up to the attempt (24), and how long the lock stays taken if it does
+--   for each release: record of its holder up to the attempt (24), and how long the lock stays taken if it does. For a
+--   detached lock, the kind of that record is d.
 -- Returns one string with lines: server time, or 0 if nothing was asked for; then one for each.
 --
 -- Acquires go first: at maxmemory they are refused, but after a release Redis would permit them. Their refusal is an answer

@@ -17,11 +17,16 @@ public final class ReleaseOperation extends LeaseOperation<ReleaseReply> {
 
 	private static final ReleaseReply FREED = new ReleaseReply.Released(false);
 
+	/** Replaces the kind of the record in the argument. */
+	private static final byte DETACHED = 'd';
+
 	private final AttemptId attempt;
 
 	private final Duration keepFor;
 
 	private final EndingRecord ending;
+
+	private boolean detached;
 
 	public ReleaseOperation(StoreContext context, ReleaseCommand command, long deadline) {
 		this(context, command.key().id(), command.attempt(), command.keepFor(),
@@ -34,6 +39,15 @@ public final class ReleaseOperation extends LeaseOperation<ReleaseReply> {
 		this.attempt = attempt;
 		this.keepFor = keepFor;
 		this.ending = ending;
+	}
+
+	/**
+	 * Releases a detached lock, and notifies the instance that would restore it.
+	 */
+	public static ReleaseOperation ofDetachedLock(StoreContext context, ReleaseCommand command, long deadline) {
+		ReleaseOperation release = new ReleaseOperation(context, command, deadline);
+		release.detached = true;
+		return release;
 	}
 
 	/**
@@ -66,6 +80,9 @@ public final class ReleaseOperation extends LeaseOperation<ReleaseReply> {
 		long millis = this.ending.kept() ? millis(this.keepFor) : 0;
 		byte[] argument = new byte[HOLDER_LENGTH + ((millis > 0) ? Ascii.digits(millis) : 0)];
 		putHolder(argument, 0, this.attempt);
+		if (this.detached) {
+			argument[1] = DETACHED;
+		}
 		if (millis > 0) {
 			Ascii.put(argument, HOLDER_LENGTH, millis);
 		}

@@ -22,7 +22,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * A record that one instance has deleted does not outlast a restart, although its writer
- * restores it (rule R18). The writer is cut off, so it cannot notice the deletion.
+ * restores it (rule R18). In most tests, the writer is cut off, so it cannot notice the
+ * deletion.
  */
 @Tag("gate")
 @Execution(ExecutionMode.CONCURRENT)
@@ -51,6 +52,24 @@ class DeletedRecordsTests {
 		Deployment.eventually().until(() -> IntStream.range(1, 100).noneMatch((i) -> exists(other, document(i))));
 		assertThat(IntStream.range(100, 200)).allMatch((i) -> exists(other, document(i)));
 		assertThat(other.detachedLocks().check(document(0), successor.token())).isPresent();
+	}
+
+	@BothClients
+	void releasedDetachedLocksDoNotReturnAfterTheReleasingInstanceHasStopped(String client) {
+		LockEngine writer = this.deployment.instance(client, this.writerLink.port());
+		LockEngine other = this.deployment.instance(client, this.redis.port());
+		List<String> tokens = IntStream.range(0, 3000)
+			.mapToObj((i) -> writer.detachedLocks().acquire(document(i)).token())
+			.toList();
+		Lease last = writer.acquire(Deployment.request("last"));
+		assertThat(IntStream.range(0, 100)).allMatch((i) -> other.detachedLocks().release(document(i), tokens.get(i)));
+		// The writer receives its notifications in order.
+		other.forceRelease(last.key(), null, last.fencingToken());
+		Deployment.eventually().until(() -> !last.isHeld());
+		other.close();
+		restart(writer);
+		assertThat(IntStream.range(0, 100)).noneMatch((i) -> exists(writer, document(i)));
+		assertThat(IntStream.range(100, 3000)).allMatch((i) -> exists(writer, document(i)));
 	}
 
 	@BothClients
