@@ -85,7 +85,7 @@ part_rows() {
 }
 
 part_transactions() {
-  local code=('LockTransaction.(run|prefersSnapshot|read|decideOnSnapshot|decide|finish|commitInOneCall)' 'SnapshotDecisions.(run|decide|write)' Decision
+  local code=('LockTransaction.(run|prefersSnapshot|read|decideOnSnapshot|decide|finish|commitInOneCall)' 'SnapshotDecisions.(run|read|decide|write)' Decision
     LockRow.wereClaimsRead 'LockTables.(requireOneEach|insertAndCount)' 'MySqlLockStatements.(acquire|update)')
   local tests=({LockTables,LockTransaction,WriteCondition,SnapshotReply,ConditionalWrite,BatchedWrite,FastPath,RowCounts}Tests)
   timeout=15000 mutate_java $JDBC $JDBC $MARIADB

@@ -239,7 +239,9 @@ abstract class LineGate extends KeyGate {
 
 	/** Returns when to re-check the queue entry that the store has just confirmed. */
 	protected final long recheckDelay(Attempt queued) {
-		return Clock.jitter(this.gates.recheck() + calls().extraEntryNanos(queued.id));
+		long extra = calls().extraEntryNanos(queued.id);
+		// A full jitter would send many re-checks shortly before their turn.
+		return Clock.jitter(this.gates.recheck() + extra / 2) + extra / 2;
 	}
 
 	/** The store has not answered. */

@@ -128,13 +128,13 @@ class TimeSliceTests extends VirtualTimeFixture {
 			long sliceMillis) {
 		long millisecond = TimeUnit.MILLISECONDS.toNanos(1);
 		HandoffRules rules = new HandoffRules(64, 50 * millisecond);
-		long longestRound = HandoffRules.longestRound(3000 * millisecond, false);
+		long longestRound = rules.longestRound(3000 * millisecond, false);
 		assertThat(rules.slice(roundMillis * millisecond, latencyMillis * millisecond, longestRound) / millisecond)
 			.isEqualTo(sliceMillis);
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "false, 1400, 0", "false, 1600, 1", "true, 2400, 0", "true, 2600, 1" })
+	@CsvSource({ "false, 1400, 0", "false, 1600, 1", "true, 2600, 0", "true, 2800, 1" })
 	void instanceThatHasSeenAWholeRoundKeepsLongSlicesForLonger(boolean hadSlice, long roundMillis, int releases)
 			throws Exception {
 		LockRequest request = REQUEST.withWaitTime(Duration.ofSeconds(3));
@@ -157,6 +157,14 @@ class TimeSliceTests extends VirtualTimeFixture {
 		holder.close();
 		this.clock.sleep(Duration.ofMillis(1));
 		assertThat(this.store.count(CommandKind.RELEASE_AND_ENQUEUE)).isEqualTo(releases);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "3000, 2700", "600, 460", "150, 80" })
+	void roundLeavesAMarginOfTheWaitTime(long waitMillis, long roundMillis) {
+		long millisecond = TimeUnit.MILLISECONDS.toNanos(1);
+		assertThat(new HandoffRules(64, 50 * millisecond).longestRound(waitMillis * millisecond, true))
+			.isEqualTo(roundMillis * millisecond);
 	}
 
 	private LockEngine instance(int leases, Duration slice) {

@@ -90,7 +90,7 @@ class PostgresContentionTests {
 
 	@Test
 	void everyCommandReportsHowMuchLongerAnEntryBehindTwoHundredOthersLives() {
-		long extra = StoreFixture.TTL.multipliedBy(3).dividedBy(2).toNanos();
+		long extra = StoreFixture.TTL.multipliedBy(9).dividedBy(4).toNanos();
 		AttemptId waiting = AttemptId.random();
 		this.holder.acquire(this.key, this.held);
 		this.waiter.enqueue(this.key, waiting);

@@ -24,6 +24,13 @@ public final class PollingSessions {
 	}
 
 	/**
+	 * Postpones the check, because a query has shown that its server receives changes.
+	 */
+	public void sawChange() {
+		this.checkedAt = System.nanoTime();
+	}
+
+	/**
 	 * Borrows a connection with auto-commit.
 	 * @param deadline when the caller stops waiting for responses
 	 */

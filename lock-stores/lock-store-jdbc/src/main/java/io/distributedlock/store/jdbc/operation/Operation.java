@@ -155,7 +155,10 @@ public abstract class Operation<R> extends PendingCommand<R> {
 		EXTEND(64, Kind.EXTEND),
 
 		/** All that needs a look at the row or the queue. */
-		LOOK(64, null);
+		LOOK(64, null),
+
+		/** Early snapshots for handovers, which share no transaction. */
+		PREPARE(1, null);
 
 		private final int most;
 

@@ -10,7 +10,7 @@ import io.distributedlock.store.jdbc.operation.Operation.Lane;
  * A way to execute a batch. The {@link Dispatcher} tries its routes in order, and the
  * last one accepts every batch.
  */
-public sealed interface Route permits FastStatements, SnapshotDecisions, LockTransaction {
+public sealed interface Route permits FastStatements, PreparedHandovers, SnapshotDecisions, LockTransaction {
 
 	/**
 	 * Returns whether this route is tried for operations that have waited in a lane.

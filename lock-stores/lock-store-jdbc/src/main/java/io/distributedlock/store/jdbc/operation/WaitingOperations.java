@@ -78,7 +78,7 @@ final class WaitingOperations {
 		return switch (lane) {
 			case ACQUIRE, RENEW, KEEP -> 2;
 			case RELEASE -> releases;
-			case EXTEND, SHARES -> 1;
+			case EXTEND, SHARES, PREPARE -> 1;
 			// Rows that somebody else has locked must not stop everything.
 			case LOOK -> Math.max(1, parallelism - 1);
 		};

@@ -22,8 +22,8 @@ public record Rules(String instance, long reservation, long queueEntryTtl, boole
 	/** Each further entry adds this fraction of the ttl, which is 100 ms by default. */
 	private static final int STEPS_PER_TTL = 12;
 
-	/** By default, the entry of a crashed instance therefore expires within 3 s. */
-	private static final int MOST_STEPS = 18;
+	/** By default, the entry of a crashed instance therefore expires within 4 s. */
+	private static final int MOST_STEPS = 27;
 
 	public static Rules of(StoreOptions options, boolean subscribed) {
 		return new Rules(options.instanceId(), TimeUnit.MICROSECONDS.convert(options.reservation()),

@@ -46,6 +46,11 @@ final class QueuePace {
 		this.longestPause = mostOf(reservation.toNanos());
 	}
 
+	/** Returns whether a position is nearer to the head than the previous one. */
+	boolean hasAdvancedTo(int position) {
+		return position < this.ahead;
+	}
+
 	/** Records the position that a query has found. */
 	void observe(int position, long askedAt) {
 		if (position > this.ahead || this.ahead == UNKNOWN) {

@@ -377,33 +377,33 @@ public final class LockTables {
 
 	/**
 	 * Finds the reservations for an instance among keys, of the lock or of a share.
-	 * @param fair whether the instance may wait for a fair lock
 	 * @param ahead receives, for each entry of the instance in the waiter table and its
 	 * first entry for each fair lock, the number of entries before it
 	 */
-	public Set<Reservation> reservations(Connection connection, String instance, List<String> keys, boolean fair,
+	public Set<Reservation> reservations(Connection connection, String instance, List<String> keys, PollScope scope,
 			IntConsumer ahead) throws SQLException {
 		String hint = " " + this.dialect.sql().pollHint();
 		String own = hint + " WHERE lock_key IN " + this.names.placeholders(keys) + " AND instance = ?";
-		String sql = "SELECT lock_key, attempt, -1 FROM " + this.names.locks() + own
-				+ " AND lock_state = 'R' UNION ALL SELECT lock_key, attempt, -1 FROM " + this.names.claims() + own
-				+ " AND claim_state = 'R' UNION ALL SELECT lock_key, attempt, (SELECT COUNT(*) FROM "
-				+ this.names.waiters() + " a" + hint + " WHERE a.lock_key = w.lock_key AND a.since < w.since) FROM "
-				+ this.names.waiters() + " w" + own;
+		List<String> parts = new ArrayList<>();
+		parts.add("SELECT lock_key, attempt, -1 FROM " + this.names.locks() + own + " AND lock_state = 'R'");
+		if (scope != PollScope.EXCLUSIVE) {
+			parts.add("SELECT lock_key, attempt, -1 FROM " + this.names.claims() + own + " AND claim_state = 'R'");
+		}
+		parts.add("SELECT lock_key, attempt, (SELECT COUNT(*) FROM " + this.names.waiters() + " a" + hint
+				+ " WHERE a.lock_key = w.lock_key AND a.since < w.since) FROM " + this.names.waiters() + " w" + own);
 		// ShardingSphere rejects a derived table in a union for MySQL.
-		boolean fairPositions = fair && !this.routed;
-		if (fairPositions) {
+		if (scope == PollScope.FAIR && !this.routed) {
 			// The poller pauses longer for each entry ahead. Callers leave a fair queue
 			// quickly, so at most three are counted.
-			sql += " UNION ALL SELECT lock_key, NULL, (SELECT CASE WHEN COUNT(*) < 3 THEN COUNT(*) ELSE 3 END FROM "
+			parts.add("SELECT lock_key, NULL, (SELECT CASE WHEN COUNT(*) < 3 THEN COUNT(*) ELSE 3 END FROM "
 					+ this.names.claims() + " a" + hint + " WHERE a.lock_key = f.lock_key AND a.since < f.since)"
 					+ " FROM (SELECT lock_key, MIN(since) AS since FROM " + this.names.claims() + own
-					+ " AND claim_kind = 'F' GROUP BY lock_key) f";
+					+ " AND claim_kind = 'F' GROUP BY lock_key) f");
 		}
 		Set<Reservation> found = new HashSet<>();
-		try (PreparedStatement statement = query(connection, sql)) {
+		try (PreparedStatement statement = query(connection, String.join(" UNION ALL ", parts))) {
 			int next = 1;
-			for (int table = 0; table < (fairPositions ? 4 : 3); table++) {
+			for (int part = 0; part < parts.size(); part++) {
 				next = bind(statement, next, keys);
 				statement.setString(next++, instance);
 			}

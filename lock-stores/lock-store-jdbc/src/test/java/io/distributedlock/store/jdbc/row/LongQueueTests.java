@@ -30,7 +30,7 @@ class LongQueueTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "0, 0", "3, 0", "4, 1", "21, 18", "200, 18" })
+	@CsvSource({ "0, 0", "3, 0", "4, 1", "30, 27", "200, 27" })
 	void entryLivesLongerForEachEntryAheadUpToALimit(int ahead, int steps) {
 		enqueue(ahead);
 		request("last");
@@ -46,7 +46,7 @@ class LongQueueTests {
 		this.table.entries.removeIf((entry) -> !entry.instance().equals("last"));
 		int writes = this.table.writes;
 		request("last");
-		assertThat(lifeOf("last")).isEqualTo(ENTRY_TTL + 18 * STEP);
+		assertThat(lifeOf("last")).isEqualTo(ENTRY_TTL + 27 * STEP);
 		assertThat(extraTtl("last")).isZero();
 		assertThat(this.table.writes).isEqualTo(writes);
 	}
@@ -69,9 +69,9 @@ class LongQueueTests {
 	}
 
 	@Test
-	void entriesOfCrashedInstancesExpireWithinTwoAndAHalfTtls() {
+	void entriesOfCrashedInstancesExpireWithinThreeAndAQuarterTtls() {
 		enqueue(200);
-		this.table.advance(SimulatedTable.ENTRY_TTL.multipliedBy(5).dividedBy(2));
+		this.table.advance(SimulatedTable.ENTRY_TTL.multipliedBy(13).dividedBy(4));
 		request("survivor");
 		assertThat(lifeOf("survivor")).isEqualTo(ENTRY_TTL);
 		release();

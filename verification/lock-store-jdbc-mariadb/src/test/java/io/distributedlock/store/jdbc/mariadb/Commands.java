@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
@@ -20,6 +21,8 @@ import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
 import io.distributedlock.store.jdbc.JdbcLockStore;
 import io.distributedlock.testsupport.TestTimes;
 
+import static org.awaitility.Awaitility.await;
+
 /**
  * A store whose calls wait for their answers.
  */
@@ -33,6 +36,8 @@ final class Commands implements AutoCloseable {
 
 	private final Duration timeout;
 
+	private final Semaphore reservations = new Semaphore(0);
+
 	Commands(JdbcLockStore store) {
 		this(store, TIMEOUT);
 	}
@@ -44,6 +49,7 @@ final class Commands implements AutoCloseable {
 
 			@Override
 			public void reserved(String keyId, AttemptId attempt) {
+				Commands.this.reservations.release();
 			}
 
 			@Override
@@ -71,6 +77,10 @@ final class Commands implements AutoCloseable {
 
 	AcquireReply enqueue(LockKey key, AttemptId attempt) {
 		return get(this.store.acquireOrEnqueue(command(key, attempt, this.timeout)));
+	}
+
+	void awaitReservation() {
+		await().pollInterval(Duration.ofMillis(10)).until(this.reservations::tryAcquire);
 	}
 
 	ReleaseReply release(LockKey key, AttemptId attempt) {

@@ -17,6 +17,7 @@ import javax.sql.DataSource;
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AbandonCommand;
+import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AcquireReply.Refused;
@@ -60,6 +61,10 @@ class ConditionalWriteTests {
 
 	private static final String POLL = "a.since < w.since";
 
+	private static final String SNAPSHOT = "'L' AS kind";
+
+	private final AtomicInteger snapshots = new AtomicInteger();
+
 	private final AtomicInteger polls = new AtomicInteger();
 
 	private final AttemptId own = AttemptId.random();
@@ -93,6 +98,9 @@ class ConditionalWriteTests {
 			String sql = method.getName().equals("prepareStatement") ? (String) arguments[0] : "";
 			if (sql.contains(POLL)) {
 				this.polls.incrementAndGet();
+			}
+			if (sql.contains(SNAPSHOT)) {
+				this.snapshots.incrementAndGet();
 			}
 			if (sql.contains(this.trigger)) {
 				this.trigger = "none";
@@ -272,6 +280,65 @@ class ConditionalWriteTests {
 		await().until(() -> this.polls.get() >= 4);
 		// Each instance ahead adds 15 ms to the pause between two polls (rule D19).
 		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(3 * 20 * 15));
+	}
+
+	@Test
+	void handoverAfterATimeSliceNeedsNoFurtherSnapshot() {
+		// A pause of the test can outlast the snapshot, so a few attempts are allowed.
+		await().until(() -> {
+			execute("DELETE FROM distributed_lock_waiter");
+			execute("DELETE FROM distributed_lock");
+			beginTimeSlice();
+			int before = this.snapshots.get();
+			assertThat(releaseAndEnqueue()).isEqualTo(new ReleaseReply.Queued(true));
+			return this.snapshots.get() == before;
+		});
+		assertThat(lock()).isEqualTo("R other 1");
+		assertThat(queue()).containsExactly("tested");
+	}
+
+	@Test
+	void waiterThatJoinedDuringATimeSlicePrecedesTheHoldersNextTurn() {
+		beginTimeSlice();
+		this.another.enqueue(KEY, this.third);
+		execute("DO SLEEP(0.02)");
+		assertThat(releaseAndEnqueue()).isEqualTo(new ReleaseReply.Queued(true));
+		assertThat(queue()).containsExactly("another", "tested");
+	}
+
+	@Test
+	void waiterThatLeftDuringATimeSliceGetsNoReservation() {
+		beginTimeSlice();
+		Commands.get(this.other.store.abandon(new AbandonCommand(KEY, this.second, Commands.TIMEOUT)));
+		assertThat(releaseAndEnqueue()).isInstanceOf(ReleaseReply.Succeeded.class);
+		assertThat(lock()).isEqualTo("H tested 0");
+	}
+
+	@Test
+	void holderThatLostTheLockDuringATimeSliceDoesNotReleaseIt() {
+		beginTimeSlice();
+		execute("UPDATE distributed_lock SET expires_at = 1");
+		assertThat(this.another.acquire(KEY, this.third)).isInstanceOf(Granted.class);
+		assertThat(releaseAndEnqueue()).isInstanceOf(ReleaseReply.NotOwner.class);
+		assertThat(lock()).isEqualTo("H another 1");
+	}
+
+	/**
+	 * Claims a reservation for several callers while another instance waits, and waits
+	 * for the snapshot that prepares the handover (rule D45).
+	 */
+	private void beginTimeSlice() {
+		AttemptId earlier = AttemptId.random();
+		assertThat(this.another.acquire(KEY, earlier)).isInstanceOf(Granted.class);
+		this.tested.enqueue(KEY, this.own);
+		this.other.enqueue(KEY, this.second);
+		this.another.release(KEY, earlier);
+		this.tested.awaitReservation();
+		int before = this.snapshots.get();
+		assertThat(Commands.get(this.tested.store
+			.acquireOrEnqueue(new AcquireCommand(KEY, this.own, Commands.TTL, 8, true, Commands.TIMEOUT))))
+			.isInstanceOf(Granted.class);
+		await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5)).until(() -> this.snapshots.get() > before);
 	}
 
 	private CompletionStage<Void> abandon() {

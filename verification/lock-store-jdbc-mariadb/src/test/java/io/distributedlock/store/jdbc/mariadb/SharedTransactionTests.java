@@ -35,6 +35,7 @@ import io.distributedlock.store.jdbc.row.LockRow;
 import io.distributedlock.store.jdbc.row.Rules;
 import io.distributedlock.store.jdbc.row.SharedCommands;
 import io.distributedlock.store.jdbc.sql.LockTables;
+import io.distributedlock.store.jdbc.sql.PollScope;
 import io.distributedlock.testsupport.CallRoundTrips;
 import io.distributedlock.testsupport.TcpProxy;
 import org.junit.jupiter.api.Tag;
@@ -209,7 +210,7 @@ class SharedTransactionTests {
 			}
 			List<Integer> positions = new ArrayList<>();
 			new LockTables(Dialect.MYSQL, new TableNames(TableNames.DEFAULT), false).reservations(connection, "own",
-					List.of("a", "b"), true, positions::add);
+					List.of("a", "b"), PollScope.FAIR, positions::add);
 			assertThat(positions).containsExactly(reported);
 		}
 	}
