@@ -48,8 +48,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 /**
- * A commit that keeps a key waits until the store has its period (rule E10), and only the
- * rollback of the call itself frees that key.
+ * A commit that keeps a key waits until the store has its period (rule E10), and a
+ * rollback of the call frees that key.
  */
 class KeptBeforeCommitTests extends TransactionFixture {
 
@@ -126,25 +126,42 @@ class KeptBeforeCommitTests extends TransactionFixture {
 
 	@ParameterizedTest
 	@ValueSource(ints = { TransactionDefinition.PROPAGATION_NESTED, TransactionDefinition.PROPAGATION_REQUIRES_NEW })
-	void unrelatedRollbackInAJoinedCallKeepsTheKey(int propagation) throws Throwable {
+	void unrelatedRollbackInAJoinedCallKeepsTheKeyOfATransactionalMethod(int propagation) throws Throwable {
 		TransactionStatus caller = begin();
 		this.shop.pay("joined", () -> rollBack(propagation, ""));
 		this.shop.pay("namesake", () -> rollBack(TransactionDefinition.PROPAGATION_NESTED, "Ledger.pay"));
+		payments(this.engine).nest("nested", () -> rollBack(propagation, "Ledger.nest"));
+		this.manager.commit(caller);
+		assertThat(List.of("joined", "namesake", "nested")).allMatch(this::isKept);
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { TransactionDefinition.PROPAGATION_NESTED, TransactionDefinition.PROPAGATION_REQUIRES_NEW })
+	void innerRollbackFreesTheKeyOfACallThatDeclaresNoTransaction(int propagation) throws Throwable {
+		TransactionStatus caller = begin();
 		this.shop.payWithoutAnnotation("delegated", () -> rollBack(propagation, ""));
 		catchThrowable(() -> this.shop.payWithoutAnnotation("checked", () -> {
 			rollBack(propagation, "");
 			throw new IOException();
 		}));
-		catchThrowable(() -> this.shop.payWithoutAnnotation("handled", () -> {
-			catchThrowable(() -> payments(this.engine).decline());
-			throw new IOException();
-		}));
-		payments(this.engine).nest("nested", () -> rollBack(propagation, "Ledger.nest"));
+		this.shop.payWithoutAnnotation("savepoint", () -> {
+			rollBack(propagation, "");
+			this.manager.commit(begin(TransactionDefinition.PROPAGATION_NESTED));
+		});
 		this.manager.commit(caller);
-		assertThat(List.of("joined", "namesake", "nested", "delegated", "checked", "handled")).allMatch(this::isKept);
-		assertThat(this.log.containing("after setRollbackOnly()")).singleElement()
-			.asString()
-			.contains("payWithoutAnnotation");
+		this.shop.payWithoutAnnotation("read", () -> {
+			rollBack(propagation, "");
+			readOnly().executeWithoutResult((_) -> work());
+		});
+		assertThat(List.of("delegated", "checked", "savepoint", "read")).noneMatch(this::isKept);
+	}
+
+	@Test
+	void handledExceptionOfAnInnerTransactionKeepsTheKey() throws Throwable {
+		TransactionStatus caller = begin();
+		this.shop.payWithoutAnnotation("a", () -> catchThrowable(() -> payments(this.engine).decline()));
+		this.manager.commit(caller);
+		assertThat(isKept("a")).isTrue();
 	}
 
 	@ParameterizedTest
@@ -157,7 +174,6 @@ class KeptBeforeCommitTests extends TransactionFixture {
 		}));
 		this.manager.commit(caller);
 		assertThat(isKept("a")).isFalse();
-		assertThat(this.log.containing("The key is not kept")).hasSize(1);
 	}
 
 	@ParameterizedTest

@@ -1,12 +1,9 @@
 package io.distributedlock.spring.transaction;
 
-import java.lang.reflect.Method;
 import java.util.List;
-import java.util.Objects;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 import io.distributedlock.Lease;
+import org.jspecify.annotations.Nullable;
 
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.support.AbstractTransactionStatus;
@@ -17,12 +14,11 @@ import org.springframework.transaction.support.AbstractTransactionStatus;
  */
 final class InnerTransactions {
 
-	/** The causes of an exception can form a cycle. */
-	private static final int MOST_CAUSES = 10;
-
 	private final List<Lease> kept;
 
-	private final Predicate<TransactionExecution> own;
+	private final @Nullable String ownNameSuffix;
+
+	private final boolean nested;
 
 	private boolean committed;
 
@@ -32,28 +28,25 @@ final class InnerTransactions {
 
 	private boolean rollbackRequested;
 
-	/** Also set by a transaction that may contain only a part of the call. */
-	private boolean anyRollbackRequested;
-
 	private boolean withoutTransaction;
-
-	/** The name of the latest transaction or savepoint that has rolled back. */
-	private String lastRolledBack = "";
 
 	/**
 	 * Creates an observer.
 	 * @param kept the leases whose keys a commit keeps
-	 * @param own tests whether a transaction or savepoint contains the whole call. Only
-	 * such a rollback undoes the call.
+	 * @param methodName the name of the method if it is {@code @Transactional}. Only the
+	 * rollback of that transaction, which Spring names after the method, then undoes the
+	 * call. Otherwise, each rollback does.
+	 * @param nested whether that method declares a savepoint
 	 */
-	InnerTransactions(List<Lease> kept, Predicate<TransactionExecution> own) {
+	InnerTransactions(List<Lease> kept, @Nullable String methodName, boolean nested) {
 		this.kept = kept;
-		this.own = own;
+		this.ownNameSuffix = (methodName != null) ? "." + methodName : null;
+		this.nested = nested;
 	}
 
-	/** Matches the transactions that Spring names after a method. */
-	static Predicate<TransactionExecution> namedAfter(Method method) {
-		return (status) -> status.getTransactionName().endsWith("." + method.getName());
+	private boolean isOwn(TransactionExecution status) {
+		return this.ownNameSuffix == null || status.getTransactionName().endsWith(this.ownNameSuffix)
+				&& (status.isNewTransaction() || this.nested);
 	}
 
 	List<Lease> kept() {
@@ -62,7 +55,7 @@ final class InnerTransactions {
 
 	/** The call's own savepoint ends last, after any other with the same name. */
 	void committing(TransactionExecution status) {
-		if (this.own.test(status)) {
+		if (this.nested && isOwn(status)) {
 			this.rolledBack = false;
 			this.rollbackRequested = false;
 		}
@@ -91,28 +84,10 @@ final class InnerTransactions {
 	}
 
 	void rolledBack(TransactionExecution status) {
-		this.lastRolledBack = status.getTransactionName();
-		boolean requested = status instanceof AbstractTransactionStatus known && known.isLocalRollbackOnly();
-		this.anyRollbackRequested |= requested;
-		if (this.own.test(status)) {
+		if (isOwn(status)) {
 			this.rolledBack = true;
-			this.rollbackRequested |= requested;
+			this.rollbackRequested |= status instanceof AbstractTransactionStatus known && known.isLocalRollbackOnly();
 		}
-	}
-
-	boolean hasRequestedAnyRollback() {
-		return this.anyRollbackRequested;
-	}
-
-	/**
-	 * Returns whether an exception, or one of its causes, is known to come from the
-	 * method whose transaction has rolled back last.
-	 */
-	boolean wasRolledBackFor(Throwable failure) {
-		return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-			.limit(MOST_CAUSES)
-			.flatMap((each) -> Stream.of(each.getStackTrace()))
-			.anyMatch((frame) -> this.lastRolledBack.equals(frame.getClassName() + "." + frame.getMethodName()));
 	}
 
 	void ranWithoutTransaction() {

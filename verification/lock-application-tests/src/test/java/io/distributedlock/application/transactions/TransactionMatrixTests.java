@@ -210,19 +210,7 @@ class TransactionMatrixTests {
 				return "the retry failed with " + ex;
 			}
 			int payments = this.bank.committedBalance(this.id);
-			return (payments == 1 || payments == 2 && failedWithoutRollback()
-					|| payments == 0 && mayHaveJoinedTheCaller()) ? null : payments + " payments";
-		}
-
-		/**
-		 * The documented limit: a callback returns after the rollback of an inner
-		 * transaction, and could also have written in a transaction of its caller.
-		 */
-		private boolean mayHaveJoinedTheCaller() {
-			return this.cell.api == Api.TEMPLATE && this.cell.outcome == Outcome.ROLLBACK_ONLY
-					&& this.cell.caller != Caller.NONE && this.cell.caller != Caller.MAIN_THEN_SUSPENDED
-					&& (this.cell.own == Own.REQUIRES_NEW || this.cell.own == Own.NESTED
-							|| this.cell.caller == Caller.AUDIT);
+			return (payments == 1 || payments == 2 && failedWithoutRollback()) ? null : payments + " payments";
 		}
 
 		/**
