@@ -43,9 +43,13 @@ public enum KnownDataSource {
 			"org.h2.jdbcx.JdbcDataSource", "org.postgresql.ds.PGSimple", "com.mysql.cj.jdbc.MysqlDataSource",
 			"org.mariadb.jdbc.MariaDbDataSource", "org.mockito."),
 
-	/** The proxies of Spring, p6spy and datasource-proxy that have one target. */
-	PROXY(Kind.WRAPPER, "org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy", "com.p6spy.",
-			"net.ttddyy."),
+	/**
+	 * The proxies of p6spy and datasource-proxy, which call the application's listeners.
+	 */
+	LISTENING_PROXY(Kind.WRAPPER, "com.p6spy.", "net.ttddyy."),
+
+	/** Spring's proxy that returns the connection of the current transaction. */
+	TRANSACTION_AWARE_PROXY(Kind.WRAPPER, "org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy"),
 
 	/** Spring's lazy proxy, which can have a replica for read-only transactions. */
 	LAZY_PROXY(Kind.WRAPPER, "org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy"),
@@ -89,6 +93,15 @@ public enum KnownDataSource {
 		}
 		Class<?> parent = type.getSuperclass();
 		return (parent != null && of(parent) == ROUTER) ? ROUTER : UNKNOWN;
+	}
+
+	/**
+	 * Returns the row that contains the full name of a class. Unlike {@link #of}, this
+	 * excludes generated subclasses, whose advice can prepare a connection.
+	 */
+	public static KnownDataSource ofExactClass(Class<?> type) {
+		KnownDataSource row = of(type);
+		return (row.prefixes.contains(type.getName()) || row.pool.type().equals(type.getName())) ? row : UNKNOWN;
 	}
 
 	/** Returns the pools whose counters are known. */

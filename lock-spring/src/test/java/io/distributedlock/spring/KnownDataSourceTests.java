@@ -7,7 +7,10 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.datasource.KnownDataSource;
 import io.distributedlock.spring.connection.Connections;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
@@ -26,6 +29,18 @@ class KnownDataSourceTests {
 		assertThat(KnownDataSource.of(DynamicRoutingDataSource.class)).isEqualTo(KnownDataSource.ROUTER);
 		assertThat(KnownDataSource.of(HikariDataSource.class)).isEqualTo(KnownDataSource.HIKARI);
 		assertThat(KnownDataSource.of(RoutingNothing.class)).isEqualTo(KnownDataSource.UNKNOWN);
+	}
+
+	@ParameterizedTest
+	@ValueSource(classes = { HikariDataSource.class, LazyConnectionDataSourceProxy.class,
+			TransactionAwareDataSourceProxy.class })
+	void generatedSubclassIsNotAnExactClass(Class<?> type) {
+		ProxyFactory advised = new ProxyFactory();
+		advised.setTargetClass(type);
+		advised.setProxyTargetClass(true);
+		assertThat(KnownDataSource.ofExactClass(type)).isEqualTo(KnownDataSource.of(type))
+			.isNotEqualTo(KnownDataSource.UNKNOWN);
+		assertThat(KnownDataSource.ofExactClass(advised.getProxy().getClass())).isEqualTo(KnownDataSource.UNKNOWN);
 	}
 
 	@Test

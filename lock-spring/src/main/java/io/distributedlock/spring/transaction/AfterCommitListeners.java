@@ -5,6 +5,7 @@ import java.lang.reflect.Method;
 import javax.sql.DataSource;
 
 import io.distributedlock.datasource.KnownDataSource;
+import io.distributedlock.spring.connection.Connections;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.BeanFactory;
@@ -17,9 +18,10 @@ import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalEventListener;
 
 /**
- * Recognizes, at startup, the listeners that can never use a {@link CallbackResource}.
- * Each call of such a listener holds one connection and waits for another. If these calls
- * fill the pool, they all time out, and Spring only logs their exceptions.
+ * Recognizes, at startup, the listeners whose new transaction may select another database
+ * or tenant than its caller. Each call of such a listener holds one connection and waits
+ * for another. If these calls fill the pool, they all time out, and Spring only logs
+ * their exceptions.
  * <p>
  * This class requires Spring JDBC.
  */
@@ -34,8 +36,8 @@ public final class AfterCommitListeners {
 	}
 
 	/**
-	 * Returns why the new transaction of a method needs a second connection from a pool
-	 * in a callback, or {@code null} if it does not.
+	 * Returns why the new transaction of a method may select another database or tenant
+	 * from a pool, or {@code null} if it cannot.
 	 */
 	public static @Nullable String reasonForSecondConnection(Method method, Class<?> type, BeanFactory beans) {
 		Object resource = new DeclaredTransactions(beans).resourceOfNewTransaction(method, type);
@@ -43,11 +45,11 @@ public final class AfterCommitListeners {
 		if (resource == null || source == null || !mayBePooled(source)) {
 			return null;
 		}
-		if (CallbackResource.poolOf(source, false) == null) {
-			return source.getClass().getName() + " is not a plain HikariCP pool";
+		if (!Connections.isSingle(source, true)) {
+			return source.getClass().getName() + " may select another database or tenant for each connection";
 		}
-		return (resource == source || CallbackResource.hasPlainSessions(resource, beans)) ? null
-				: "the JpaTransactionManager or its factory customizes each new EntityManager or its connection";
+		return (resource == source || JpaManagers.openPlainSessions(resource, beans)) ? null
+				: "the JpaTransactionManager or its factory customizes each new EntityManager";
 	}
 
 	private static boolean isAfterTransaction(Method method) {

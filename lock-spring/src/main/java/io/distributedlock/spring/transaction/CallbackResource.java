@@ -6,6 +6,7 @@ import java.sql.SQLException;
 
 import javax.sql.DataSource;
 
+import io.distributedlock.datasource.KnownDataSource;
 import io.distributedlock.spring.connection.Classpath;
 import io.distributedlock.spring.connection.HibernateSessions;
 import org.jspecify.annotations.Nullable;
@@ -13,8 +14,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
-import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
-import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.CannotCreateTransactionException;
@@ -31,8 +30,6 @@ import org.springframework.util.ReflectionUtils;
  * @param pool the pool behind that data source
  */
 record CallbackResource(Object key, DataSource dataSource, OverflowingPool pool) {
-
-	private static final String HIKARI = "com.zaxxer.hikari.HikariDataSource";
 
 	/**
 	 * Returns {@code null} unless the resource's connections and sessions are known to be
@@ -55,18 +52,19 @@ record CallbackResource(Object key, DataSource dataSource, OverflowingPool pool)
 		return (key instanceof DataSource source) ? source : null;
 	}
 
-	/** Compares exact classes, because a subclass or a proxy can prepare a connection. */
-	static @Nullable DataSource poolOf(@Nullable DataSource source, boolean readOnly) {
-		if (source instanceof DelegatingDataSource wrapper) {
-			boolean transparent = wrapper.getClass() == TransactionAwareDataSourceProxy.class
-					|| wrapper.getClass() == LazyConnectionDataSourceProxy.class
-							&& !(readOnly && PrivateField.READ_ONLY_DATA_SOURCE.read(wrapper) != null);
-			return transparent ? poolOf(wrapper.getTargetDataSource(), readOnly) : null;
+	private static @Nullable DataSource poolOf(@Nullable DataSource source, boolean readOnly) {
+		if (source == null) {
+			return null;
 		}
-		return (source != null && source.getClass().getName().equals(HIKARI)) ? source : null;
+		KnownDataSource known = KnownDataSource.ofExactClass(source.getClass());
+		if (known == KnownDataSource.TRANSACTION_AWARE_PROXY || known == KnownDataSource.LAZY_PROXY
+				&& !(readOnly && PrivateField.READ_ONLY_DATA_SOURCE.read(source) != null)) {
+			return poolOf(((DelegatingDataSource) source).getTargetDataSource(), readOnly);
+		}
+		return (known == KnownDataSource.HIKARI) ? source : null;
 	}
 
-	static boolean hasPlainSessions(Object factory, BeanFactory beans) {
+	private static boolean hasPlainSessions(Object factory, BeanFactory beans) {
 		return Classpath.HIBERNATE && JpaManagers.openPlainSessions(factory, beans)
 				&& HibernateSessions.usesDataSource(factory);
 	}

@@ -1,5 +1,7 @@
 package io.distributedlock.boot.autoconfigure.audit;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -14,6 +16,7 @@ import javax.sql.DataSource;
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.boot.autoconfigure.DistributedLockTransactionAutoConfiguration;
 import io.distributedlock.spring.DistributedLock;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -65,7 +68,9 @@ class ListenerConnectionsTests {
 	void createTable() {
 		this.pool.setJdbcUrl("jdbc:h2:mem:" + UUID.randomUUID());
 		this.pool.setMaximumPoolSize(4);
-		new JdbcTemplate(this.pool).execute("CREATE TABLE product AS SELECT 0 AS reviews");
+		new JdbcTemplate(this.pool).execute("CREATE TABLE product AS SELECT 0 AS reviews;"
+				+ "CREATE SCHEMA tenant; CREATE TABLE tenant.product AS SELECT 0 AS reviews;"
+				+ "CREATE SCHEMA caller; CREATE TABLE caller.product AS SELECT 0 AS reviews");
 	}
 
 	@Test
@@ -100,11 +105,25 @@ class ListenerConnectionsTests {
 	}
 
 	@Test
-	void interceptedPoolFailsStartup() {
+	void listenerOnAnInterceptedPoolUsesTheSchemaOfANewConnection() {
 		ProxyFactory intercepted = new ProxyFactory(this.pool);
 		intercepted.setProxyTargetClass(true);
-		runner((DataSource) intercepted.getProxy()).withBean(NewTransaction.class)
-			.run((context) -> assertThat(AuditedApplications.errors(context)).contains("not a plain HikariCP pool"));
+		intercepted.addAdvice((MethodInterceptor) (call) -> {
+			Object result = call.proceed();
+			return (result instanceof Connection connection) ? ofTenant(connection) : result;
+		});
+		runner((DataSource) intercepted.getProxy()).withBean(NewTransaction.class).run(this::assertCountsForTheTenant);
+	}
+
+	@ParameterizedTest
+	@ValueSource(classes = { LockedCaller.class, UnlockedCaller.class })
+	void transactionBehindAWrapperUsesTheSchemaOfANewConnection(Class<?> listener) {
+		runner(new DelegatingDataSource(this.pool) {
+			@Override
+			public Connection getConnection() throws SQLException {
+				return ofTenant(super.getConnection());
+			}
+		}).withBean(SeparateReviews.class).withBean(listener).run(this::assertCountsForTheTenant);
 	}
 
 	@Test
@@ -158,6 +177,22 @@ class ListenerConnectionsTests {
 
 	private static void initializeLazily(ConfigurableApplicationContext context) {
 		context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor());
+	}
+
+	private static Connection ofTenant(Connection connection) throws SQLException {
+		connection.setSchema("TENANT");
+		return connection;
+	}
+
+	private void assertCountsForTheTenant(ApplicationContext context) {
+		JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+		context.getBean(TransactionTemplate.class).executeWithoutResult((_) -> {
+			jdbc.execute("SET SCHEMA caller");
+			context.publishEvent(new Reviewed());
+		});
+		assertThat(Stream.of("tenant", "caller", "public")
+			.map((schema) -> jdbc.queryForObject("SELECT reviews FROM " + schema + ".product", Integer.class)))
+			.containsExactly(1, 0, 0);
 	}
 
 	private void assertCountsEveryEvent(ApplicationContext context) throws Exception {
