@@ -48,8 +48,12 @@ final class OutdatedOwners {
 		ofOwner.add(new Outdated(session.getPersistenceContext().getEntity(owner), role, lock, conflict));
 	}
 
+	/**
+	 * Checks {@code find} and {@code getReference}, but not the load of an association.
+	 */
 	static void beforeLoad(LoadEvent event, LoadEventListener.LoadType type) {
-		if (type == LoadEventListener.GET && sessions.find(event.getSession()) != null) {
+		boolean requested = type == LoadEventListener.GET || type == LoadEventListener.LOAD;
+		if (requested && sessions.find(event.getSession()) != null) {
 			SessionImplementor session = event.getSession();
 			EntityKey key = session.generateEntityKey(event.getEntityId(),
 					session.getFactory().getMappingMetamodel().getEntityDescriptor(event.getEntityClassName()));

@@ -29,7 +29,9 @@ import org.hibernate.sql.ast.tree.from.TableReferenceJoin;
 import org.hibernate.sql.ast.tree.from.VirtualTableGroup;
 import org.hibernate.sql.ast.tree.select.QuerySpec;
 import org.hibernate.sql.ast.tree.select.SelectStatement;
+import org.hibernate.sql.results.graph.DomainResult;
 import org.hibernate.sql.results.graph.entity.EntityResult;
+import org.hibernate.sql.results.graph.instantiation.DynamicInstantiationResult;
 import org.hibernate.sql.results.jdbc.spi.JdbcValuesMapping;
 import org.hibernate.sql.results.jdbc.spi.JdbcValuesMappingProducer;
 import org.hibernate.sql.results.jdbc.spi.JdbcValuesMappingProducerProvider;
@@ -39,7 +41,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the queries that may fetch only a part of a collection, and reports their
  * executions to {@link PartialCollections}. Hibernate calls this service when it
- * translates a query. It also adds {@link QueryResults} to the queries of entities.
+ * translates a query. It also adds {@link QueryResults} to the queries that can return
+ * entities.
  *
  * @param target the provider that the factory would otherwise use
  */
@@ -47,7 +50,7 @@ record RestrictedFetches(JdbcValuesMappingProducerProvider target) implements Jd
 
 	@Override
 	public ResultSetMapping buildResultSetMapping(String name, boolean dynamic, SessionFactoryImplementor factory) {
-		return this.target.buildResultSetMapping(name, dynamic, factory);
+		return QueryResults.ofNativeQuery(this.target.buildResultSetMapping(name, dynamic, factory));
 	}
 
 	@Override
@@ -55,7 +58,7 @@ record RestrictedFetches(JdbcValuesMappingProducerProvider target) implements Jd
 		JdbcValuesMappingProducer plain = this.target.buildMappingProducer(select, factory);
 		JdbcValuesMappingProducer producer = select.getDomainResultDescriptors()
 			.stream()
-			.anyMatch(EntityResult.class::isInstance) ? new QueryResults(plain) : plain;
+			.anyMatch(RestrictedFetches::mayContainEntity) ? new QueryResults(plain) : plain;
 		try {
 			List<QuerySpec> queries = new ArrayList<>();
 			select.getQueryPart().visitQuerySpecs(queries::add);
@@ -65,6 +68,10 @@ record RestrictedFetches(JdbcValuesMappingProducerProvider target) implements Jd
 			// The query must still run. At worst, a conflict replaces a reload.
 			return new Reporting(producer);
 		}
+	}
+
+	private static boolean mayContainEntity(DomainResult<?> result) {
+		return result instanceof EntityResult || result instanceof DynamicInstantiationResult;
 	}
 
 	private static boolean isRestricted(QuerySpec query) {

@@ -26,9 +26,10 @@ final class TransactionRuntimeHints implements RuntimeHintsRegistrar {
 					Stream.of("com.zaxxer.hikari.pool.HikariPool"))
 			.forEach((type) -> hints.reflection()
 				.registerTypeIfPresent(loader, type, MemberCategory.INVOKE_PUBLIC_METHODS));
-		for (String type : List.of("jdbc.spi.JdbcValuesMapping", "jdbc.spi.JdbcValuesMappingResolution",
-				"graph.DomainResultAssembler")) {
-			String name = "org.hibernate.sql.results." + type;
+		for (String type : List.of("sql.results.jdbc.spi.JdbcValuesMapping",
+				"sql.results.jdbc.spi.JdbcValuesMappingResolution", "sql.results.graph.DomainResultAssembler",
+				"query.results.ResultSetMapping")) {
+			String name = "org.hibernate." + type;
 			hints.reflection().registerTypeIfPresent(loader, name, MemberCategory.INVOKE_PUBLIC_METHODS);
 			hints.proxies().registerJdkProxy(TypeReference.of(name));
 		}

@@ -21,10 +21,15 @@ import io.distributedlock.application.conflicts.Model.User;
 import jakarta.persistence.EntityGraph;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.Query;
+import jakarta.persistence.Tuple;
 import jakarta.persistence.criteria.CriteriaBuilder;
 import jakarta.persistence.criteria.CriteriaQuery;
 import jakarta.persistence.criteria.Join;
 import jakarta.persistence.criteria.JoinType;
+import org.hibernate.Hibernate;
+import org.hibernate.Session;
+import org.hibernate.stat.Statistics;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -57,6 +62,8 @@ import static org.assertj.core.api.Assertions.assertThatRuntimeException;
  */
 @Tag("gate")
 class ReloadConflictTests {
+
+	private static final String SUMMARY = "new io.distributedlock.application.conflicts.Summary";
 
 	private static ConfigurableApplicationContext context;
 
@@ -264,13 +271,112 @@ class ReloadConflictTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(
-			strings = { "from c_cart", "select i.cart from c_item i", "select c.id, c from c_cart c where c.id = 1",
-					"select c from c_cart c join fetch c.items i where i.shipped = false" })
+	@ValueSource(strings = { "from c_cart", "select i.cart from c_item i",
+			"select c.id, c from c_cart c where c.id = 1",
+			"select c from c_cart c join fetch c.items i where i.shipped = false",
+			"select " + SUMMARY + "(c) from c_cart c", "select " + SUMMARY + "(i.cart) from c_item i",
+			"select new list(c.id, " + SUMMARY + "(c)) from c_cart c", "select new map(c as cart) from c_cart c" })
 	void queryThatFindsTheOwnerOfARestrictedFetchJoinIsAConflict(String query) {
 		fetch("c.items i where i.shipped = false");
 		assertThat(this.entities.createQuery(query, Object.class).getResultList()).isNotEmpty();
 		assertConflict("fetch join", () -> this.entities.createQuery(query, Object.class).getResultList());
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "reference", "tuple", "stream", "native", "native tuple" })
+	void otherWayToFindTheOwnerOfARestrictedFetchJoinIsAConflict(String way) {
+		fetch("c.items i where i.shipped = false");
+		assertThat(findCart(way, 1)).isNotNull();
+		locked(() -> assertThat(findCart(way, 2)).isNotNull());
+		assertConflict("fetch join", () -> findCart(way, 1));
+	}
+
+	private Object findCart(String way, long id) {
+		String sql = "SELECT id, 7 AS total FROM c_cart WHERE id = ?1";
+		if (way.equals("reference")) {
+			return this.entities.getReference(Cart.class, id);
+		}
+		Query query = switch (way) {
+			case "native" -> this.entities.createNativeQuery(sql, Cart.class);
+			case "native tuple" -> this.entities.unwrap(Session.class)
+				.createNativeQuery(sql, Object[].class)
+				.addScalar("total")
+				.addEntity(Cart.class);
+			default -> this.entities.createQuery("select c.id, c from c_cart c where c.id = ?1", Tuple.class);
+		};
+		try (Stream<?> rows = way.equals("stream") ? query.setParameter(1, id).getResultStream()
+				: query.setParameter(1, id).getResultList().stream()) {
+			return rows.findFirst().orElseThrow();
+		}
+	}
+
+	@Test
+	void planOfANativeQueryIsCachedForEachMapping() {
+		Statistics statistics = this.entities.unwrap(Session.class).getSessionFactory().getStatistics();
+		String sql = "SELECT * FROM c_user";
+		assertThat(this.entities.createNativeQuery(sql, User.class).getSingleResult()).isInstanceOf(User.class);
+		assertThat(this.entities.createNativeQuery(sql).getSingleResult()).isInstanceOf(Object[].class);
+		statistics.setStatisticsEnabled(true);
+		this.entities.createNativeQuery(sql, User.class).getSingleResult();
+		statistics.setStatisticsEnabled(false);
+		assertThat(statistics.getQueryPlanCacheHitCount()).isPositive();
+		assertThat(statistics.getQueryPlanCacheMissCount()).isZero();
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void ownerBehindAnAssociationRemainsReadableLikeAnEntityWithoutARow(boolean deleted) {
+		fetch(deleted ? "c.coupons" : "c.coupons x where x = 'a'");
+		List<String> earlier = List.copyOf(find(Item.class).cart.coupons);
+		// The role disables the foreign keys.
+		this.other.execute(deleted ? "SET session_replication_role = replica; DELETE FROM c_cart WHERE id = 1;"
+				+ "RESET session_replication_role" : "DELETE FROM c_cart_coupons");
+		List<String> seen = context.getBean(LockTemplate.class)
+			.execute(LockRequest.of("shop"), (_) -> List.copyOf(find(Item.class).cart.coupons));
+		assertThat(seen).isNotEmpty().isEqualTo(earlier);
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "owner", "add", "remove" })
+	void writeToTheOwnerBehindAnAssociationIsAConflict(String write) {
+		fetch("c.items i where i.shipped = false");
+		assertConflict("fetch join", () -> {
+			Cart cart = find(Item.class).cart;
+			Item added = new Item();
+			added.id = 99;
+			added.cart = cart;
+			switch (write) {
+				case "owner" -> cart.coupons.add("z");
+				case "add" -> cart.items.add(added);
+				default -> cart.items.clear();
+			}
+		});
+		assertThat(stored("SELECT id FROM c_item")).containsExactlyInAnyOrder("1", "2");
+		assertThat(stored("SELECT coupons FROM c_cart_coupons")).doesNotContain("z");
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "find", "reference", "native", "constructor", "fetch" })
+	void entityThatRefersToTheOwnerOfARestrictedFetchJoinCanBeUpdated(String way) {
+		Cart cart = fetch("c.coupons x where x = 'a'");
+		locked(() -> {
+			Item item = (Item) Hibernate.unproxy(switch (way) {
+				case "find" -> find(Item.class);
+				case "reference" -> this.entities.getReference(Item.class, 1L);
+				case "native" ->
+					this.entities.createNativeQuery("SELECT * FROM c_item WHERE id = 1", Item.class).getSingleResult();
+				case "constructor" ->
+					this.entities.createQuery("select " + SUMMARY + "(i) from c_item i where i.id = 1", Summary.class)
+						.getSingleResult()
+						.content();
+				default -> this.entities.createQuery("from c_item i join fetch i.cart where i.id = 1", Item.class)
+					.getSingleResult();
+			});
+			assertThat(item.cart).isSameAs(cart);
+			assertThat(item.cart.coupons).containsExactly("a");
+			item.quantity = 5;
+		});
+		assertThat(stored("SELECT quantity FROM c_item WHERE id = 1")).containsExactly("5");
 	}
 
 	@Test
