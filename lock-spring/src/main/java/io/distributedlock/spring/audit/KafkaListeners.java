@@ -3,10 +3,12 @@ package io.distributedlock.spring.audit;
 import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.NativeDetector;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Rejects a Kafka listener whose container would discard a record after a lock exception.
@@ -47,7 +49,7 @@ public final class KafkaListeners implements StartupCheck {
 		if (NativeDetector.inNativeImage()) {
 			return Stream.empty();
 		}
-		LockExceptions exceptions = new LockExceptions(application, this.beans);
+		Supplier<LockExceptions> exceptions = SingletonSupplier.of(() -> new LockExceptions(application, this.beans));
 		return this.beans.getBeansOfType(KafkaObject.type("config.KafkaListenerEndpointRegistry"), false, false)
 			.values()
 			.stream()
@@ -56,7 +58,7 @@ public final class KafkaListeners implements StartupCheck {
 			.flatMap((container) -> check(container, exceptions));
 	}
 
-	private static Stream<Finding> check(KafkaObject container, LockExceptions exceptions) {
+	private static Stream<Finding> check(KafkaObject container, Supplier<LockExceptions> exceptions) {
 		KafkaObject listener = container.get("getContainerProperties").get("getMessageListener");
 		while (listener.is("listener.DelegatingMessageListener")) {
 			listener = listener.get("getDelegate");
@@ -71,7 +73,8 @@ public final class KafkaListeners implements StartupCheck {
 			return Stream.empty();
 		}
 		Object bean = Objects.requireNonNull(adapter.get("getBean").value());
-		return methods(adapter).flatMap((method) -> exceptions.findSource(bean, method)
+		return methods(adapter).flatMap((method) -> exceptions.get()
+			.findSource(bean, method)
 			.map((source) -> Finding.error(method.getDeclaringClass().getName() + "." + method.getName(),
 					PROBLEM.formatted(source), remedy.get()))
 			.stream());

@@ -1,139 +1,154 @@
 package io.distributedlock.spring.audit;
 
-import java.lang.classfile.instruction.InvokeInstruction;
-import java.lang.reflect.Field;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.Opcode;
 import java.lang.reflect.Method;
-import java.util.Collections;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
+import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.spring.audit.ClassFiles.Body;
-import io.distributedlock.spring.job.MethodLock;
+import io.distributedlock.spring.audit.Receivers.Receiver;
+import io.distributedlock.spring.audit.UncaughtCalls.Callee;
 import io.distributedlock.spring.method.LockOperation;
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.aop.framework.AopProxyUtils;
-import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Async;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
- * Finds a lock whose exception can leave a method of a bean. It follows only calls whose
- * receiver is known: the bean itself, and the singletons in its fields. It enters no
- * lambda, no {@code @Async} method, and no {@code try} block that may handle the
- * exception. Each search reads a method of a bean at most once.
+ * Finds a lock whose exception can leave a method of a bean. Each lock that the method
+ * reaches counts, unless its exception is handled or is thrown on another thread. A
+ * search reads each method of a bean at most once.
  */
 final class LockExceptions {
-
-	private static final Set<String> THROWING = Set.of("execute", "executeWithoutResult", "acquire");
 
 	private final Application application;
 
 	private final ClassFiles files;
 
-	private final Set<Object> singletons = Collections.newSetFromMap(new IdentityHashMap<>());
-
-	private final Map<Object, Set<String>> visited = new IdentityHashMap<>();
+	private final Receivers receivers;
 
 	LockExceptions(Application application, ConfigurableListableBeanFactory beans) {
 		this.application = application;
 		this.files = new ClassFiles(beans.getBeanClassLoader());
-		Stream.of(beans.getSingletonNames())
-			.map(beans::getSingleton)
-			.filter(Objects::nonNull)
-			.forEach((bean) -> this.singletons.add(targetOf(bean)));
+		this.receivers = new Receivers(beans);
 	}
 
 	/** Returns the location of such a lock. */
 	Optional<String> findSource(Object bean, Method method) {
-		this.visited.clear();
-		return enter(bean, method);
-	}
-
-	private Optional<String> enter(Object bean, Method declared) {
-		Object target = targetOf(bean);
-		Class<?> type = ClassUtils.getUserClass(AopUtils.getTargetClass(target));
-		Method method = AopUtils.getMostSpecificMethod(declared, type);
-		if (AnnotatedElementUtils.hasAnnotation(method, Async.class)
-				|| AnnotatedElementUtils.hasAnnotation(type, Async.class)) {
-			return Optional.empty();
-		}
-		return locksOf(type).filter((lock) -> lock.method().equals(method) && !handlesExceptions(lock))
-			.map(LockOperation::location)
-			.findFirst()
-			.or(() -> read(target, BeanMethods.signature(method)));
-	}
-
-	private Stream<LockOperation> locksOf(Class<?> type) {
-		return this.application.beans()
-			.stream()
-			.filter((bean) -> bean.type() == type)
-			.flatMap((bean) -> bean.locks().stream())
-			.map(MethodLock::operation);
-	}
-
-	private static boolean handlesExceptions(LockOperation lock) {
-		return lock.fallback().answersOutage() && (lock.skipsRefused() || lock.fallback().answersContention());
-	}
-
-	private Optional<String> read(Object target, String signature) {
-		if (!this.singletons.contains(target)
-				|| !this.visited.computeIfAbsent(target, (_) -> new HashSet<>()).add(signature)) {
-			return Optional.empty();
-		}
-		Body body = this.files.resolve(ClassFiles.internalName(ClassUtils.getUserClass(target)), signature);
-		if (body == null) {
-			return Optional.empty();
-		}
-		UncaughtCalls code = new UncaughtCalls();
-		body.accept(code);
-		return code.calls()
-			.stream()
-			.flatMap((call) -> follow(target, body, call, code.fieldsFor(call)).stream())
+		Receiver listener = Receiver.of(bean);
+		return Stream.of(LockNotAcquiredException.class, LockStoreException.class)
+			.flatMap((exception) -> new Search(exception, listener).run(BeanMethods.signature(method)).stream())
 			.findFirst();
 	}
 
-	private Optional<String> follow(Object target, Body caller, InvokeInstruction call, List<String> fields) {
-		String owner = call.owner().asInternalName();
-		String signature = call.name().stringValue() + call.type().stringValue();
-		if (owner.equals(ClassFiles.internalName(LockTemplate.class))) {
-			return Optional.of("LockTemplate in " + caller.owner().replace('/', '.') + "." + caller.name())
-				.filter((_) -> THROWING.contains(call.name().stringValue()));
+	private record Visit(Receiver receiver, Body body) {
+	}
+
+	private final class Search {
+
+		private final Deque<Visit> pending = new ArrayDeque<>();
+
+		private final Set<List<?>> visited = new HashSet<>();
+
+		private final Class<?> exception;
+
+		private final Receiver listener;
+
+		Search(Class<?> exception, Receiver listener) {
+			this.exception = exception;
+			this.listener = listener;
 		}
-		if (fields.isEmpty()) {
-			return owner.equals(caller.owner()) ? read(target, signature) : Optional.empty();
+
+		Optional<String> run(String signature) {
+			Optional<String> source = enter(this.listener, signature);
+			while (source.isEmpty() && !this.pending.isEmpty()) {
+				Visit visit = this.pending.remove();
+				UncaughtCalls code = new UncaughtCalls(visit.body(), this.exception, LockExceptions.this.files);
+				source = code.calls().flatMap((callee) -> follow(visit, code, callee).stream()).findFirst();
+			}
+			return source;
 		}
-		Field field = (fields.size() == 1) ? ReflectionUtils.findField(target.getClass(), fields.getFirst()) : null;
-		Object receiver = (field != null && field.trySetAccessible()) ? ReflectionUtils.getField(field, target) : null;
-		Method method = (field != null && isBean(receiver)) ? findMethod(field.getType(), signature) : null;
-		return (receiver != null && method != null) ? enter(receiver, method) : Optional.empty();
-	}
 
-	// The proxy of a lazy or scoped bean has no fixed target.
-	private boolean isBean(@Nullable Object value) {
-		return value != null && (AopUtils.isAopProxy(value) || this.singletons.contains(value));
-	}
+		// Follows a call through the proxy of a bean.
+		private Optional<String> enter(Receiver bean, String signature) {
+			Method method = bean.findMethod(signature);
+			if (method == null || AnnotatedElementUtils.hasAnnotation(method, Async.class)
+					|| AnnotatedElementUtils.hasAnnotation(bean.type(), Async.class)) {
+				return Optional.empty();
+			}
+			read(bean, LockExceptions.this.files.resolve(ClassFiles.internalName(bean.type()), signature));
+			return LockExceptions.this.application.beans()
+				.stream()
+				.filter((audited) -> audited.type() == bean.type())
+				.flatMap(AuditedBean::operations)
+				.filter((lock) -> lock.method().equals(method) && !handles(lock))
+				.map(LockOperation::location)
+				.findFirst();
+		}
 
-	private static @Nullable Method findMethod(Class<?> type, String signature) {
-		return Stream.concat(Stream.of(type.getMethods()), Stream.of(ReflectionUtils.getAllDeclaredMethods(type)))
-			.filter((method) -> BeanMethods.signature(method).equals(signature))
-			.findFirst()
-			.orElse(null);
-	}
+		private boolean handles(LockOperation lock) {
+			return (this.exception == LockStoreException.class) ? lock.fallback().answersOutage()
+					: lock.skipsRefused() || lock.fallback().answersContention();
+		}
 
-	private static Object targetOf(Object bean) {
-		Object target = AopProxyUtils.getSingletonTarget(bean);
-		return (target != null) ? targetOf(target) : bean;
+		private void read(Receiver receiver, @Nullable Body body) {
+			if (body != null && this.visited.add(List.of(receiver, body.owner(), body.signature()))) {
+				this.pending.add(new Visit(receiver, body));
+			}
+		}
+
+		private Optional<String> follow(Visit caller, UncaughtCalls code, Callee callee) {
+			Body body = caller.body();
+			if (callee.owner().equals(ClassFiles.internalName(LockTemplate.class))) {
+				return Optional.of("LockTemplate in " + body.owner().replace('/', '.') + "." + body.name())
+					.filter((_) -> callee.name().matches("(execute|acquire)(All|WithoutResult)?")
+							|| (callee.name().equals("tryAcquire") && this.exception == LockStoreException.class));
+			}
+			List<String> fields = code.fieldsOf(callee.owner()).toList();
+			Receiver self = caller.receiver();
+			boolean own = fields.isEmpty() && callee.opcode() != Opcode.INVOKEINTERFACE && self.is(callee.owner());
+			List<Receiver> beans = own ? List.of() : findBeans(caller, fields, callee.owner()).toList();
+			// Other code runs without a proxy: that of the bean itself, or of a helper
+			// class.
+			if (own || (isOfApplication(callee.owner())
+					&& (beans.isEmpty() || callee.opcode() == Opcode.INVOKESTATIC))) {
+				read(self, resolve(self, callee));
+			}
+			return beans.stream().flatMap((bean) -> enter(bean, callee.signature()).stream()).findFirst();
+		}
+
+		private Stream<Receiver> findBeans(Visit caller, List<String> fields, String type) {
+			if (!fields.isEmpty()) {
+				return LockExceptions.this.receivers.inFields(caller.receiver(), fields, type);
+			}
+			return isOfApplication(caller.body().owner()) ? LockExceptions.this.receivers.ofType(type) : Stream.empty();
+		}
+
+		private @Nullable Body resolve(Receiver self, Callee callee) {
+			Body declared = LockExceptions.this.files.resolve(callee.owner(), callee.signature());
+			boolean overridable = callee.opcode() == Opcode.INVOKEVIRTUAL && self.is(callee.owner())
+					&& (declared == null || !declared.is(ClassFile.ACC_PRIVATE));
+			return overridable
+					? LockExceptions.this.files.resolve(ClassFiles.internalName(self.type()), callee.signature())
+					: declared;
+		}
+
+		// The search would otherwise read whole libraries.
+		private boolean isOfApplication(String type) {
+			return type
+				.startsWith(ClassFiles.internalName(this.listener.type()).replaceFirst("^(([^/]+/){0,2}).*", "$1"));
+		}
+
 	}
 
 }

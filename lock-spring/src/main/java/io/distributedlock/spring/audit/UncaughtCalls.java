@@ -2,69 +2,125 @@ package io.distributedlock.spring.audit;
 
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.Opcode;
-import java.lang.classfile.constantpool.ClassEntry;
-import java.lang.classfile.instruction.ExceptionCatch;
 import java.lang.classfile.instruction.FieldInstruction;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
-import java.lang.classfile.instruction.LabelTarget;
-import java.util.ArrayList;
-import java.util.HashSet;
+import java.lang.classfile.instruction.StackInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.DirectMethodHandleDesc;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import io.distributedlock.spring.audit.ClassFiles.Body;
 
 /**
- * Collects the calls of a method whose lock exceptions no {@code catch} clause of that
- * method can receive, and the fields that it reads.
+ * Finds the calls of a method whose exceptions can leave it. A lambda, a method reference
+ * or an anonymous class counts as a part of the call that receives it.
  */
-final class UncaughtCalls implements Consumer<CodeElement> {
+final class UncaughtCalls {
 
-	private static final Set<String> SUPERTYPES = Set.of("java/lang/RuntimeException", "java/lang/Exception",
-			"java/lang/Throwable");
+	private static final Pattern ASYNCHRONOUS = Pattern.compile("java/lang/Thread(\\$.*)?|.*/TaskScheduler"
+			+ "|java/util/concurrent/\\w*(Executor|Service|Pool|CompletableFuture|CompletionStage)");
 
-	private final List<ExceptionCatch> clauses = new ArrayList<>();
+	private static final Pattern AWAITS = Pattern.compile("java/util/concurrent/\\w*(Future|Task)\\.(get|join)");
 
-	private final Set<ExceptionCatch> entered = new HashSet<>();
+	private final ClassFiles files;
 
-	private final List<InvokeInstruction> calls = new ArrayList<>();
+	private final ExceptionPaths paths;
 
-	private final List<FieldInstruction> fields = new ArrayList<>();
+	private final List<CodeElement> code;
 
-	// The clauses precede the instructions.
-	@Override
-	public void accept(CodeElement element) {
-		if (element instanceof ExceptionCatch clause
-				&& clause.catchType().filter(UncaughtCalls::mayCatch).isPresent()) {
-			this.clauses.add(clause);
-		}
-		else if (element instanceof LabelTarget target) {
-			this.clauses.stream().filter((clause) -> clause.tryStart() == target.label()).forEach(this.entered::add);
-			this.entered.removeIf((clause) -> clause.tryEnd() == target.label());
-		}
-		else if (element instanceof InvokeInstruction call && this.entered.isEmpty()) {
-			this.calls.add(call);
-		}
-		else if (element instanceof FieldInstruction field && field.opcode() == Opcode.GETFIELD) {
-			this.fields.add(field);
-		}
+	private final Class<?> exception;
+
+	UncaughtCalls(Body body, Class<?> exception, ClassFiles files) {
+		this.files = files;
+		this.exception = exception;
+		this.paths = new ExceptionPaths(body, files);
+		this.code = this.paths.code();
 	}
 
-	private static boolean mayCatch(ClassEntry type) {
-		return SUPERTYPES.contains(type.asInternalName())
-				|| type.asInternalName().startsWith("io/distributedlock/Lock");
+	Stream<Callee> calls() {
+		return IntStream.range(0, this.code.size()).boxed().flatMap(this::callsAt);
 	}
 
-	List<InvokeInstruction> calls() {
-		return this.calls;
+	private Stream<Callee> callsAt(int index) {
+		if (this.code.get(index) instanceof InvokeDynamicInstruction lambda && lambda.bootstrapArgs().size() > 1
+				&& lambda.bootstrapArgs().get(1) instanceof DirectMethodHandleDesc body
+				&& callbackCanThrow(index, Set.of(internalName(lambda.typeSymbol().returnType())))) {
+			Opcode opcode = switch (body.kind()) {
+				case VIRTUAL -> Opcode.INVOKEVIRTUAL;
+				case INTERFACE_VIRTUAL -> Opcode.INVOKEINTERFACE;
+				default -> Opcode.INVOKESTATIC;
+			};
+			return Stream
+				.of(new Callee(opcode, internalName(body.owner()), body.methodName(), body.lookupDescriptor()));
+		}
+		if (!(this.code.get(index) instanceof InvokeInstruction call)) {
+			return Stream.empty();
+		}
+		String owner = call.owner().asInternalName();
+		if (call.name().equalsString("<init>") && owner.matches(".*\\$\\d+")) {
+			return this.files.methods(owner)
+				.values()
+				.stream()
+				.filter((_) -> callbackCanThrow(index, this.files.hierarchy(owner)))
+				.map((body) -> new Callee(Opcode.INVOKESPECIAL, owner, body.name(), body.type().descriptorString()));
+		}
+		return Stream.of(new Callee(call.opcode(), owner, call.name().stringValue(), call.type().stringValue()))
+			.filter((_) -> this.paths.leaves(index, this.exception));
 	}
 
-	/** Returns the names of the fields that have the type of a call's receiver. */
-	List<String> fieldsFor(InvokeInstruction call) {
-		return this.fields.stream()
-			.filter((field) -> field.typeSymbol().equals(call.owner().asSymbol()))
-			.map((field) -> field.name().stringValue())
-			.distinct()
-			.toList();
+	// The receiver of a callback is the next call that uses one of its types.
+	private boolean callbackCanThrow(int created, Set<String> types) {
+		for (int i = created + 1; i < this.code.size(); i++) {
+			if (this.code.get(i) instanceof InvokeInstruction call
+					&& Stream.concat(Stream.of(call.owner().asSymbol()), call.typeSymbol().parameterList().stream())
+						.map(UncaughtCalls::internalName)
+						.anyMatch((type) -> types.contains(type) && !type.equals("java/lang/Object"))) {
+				return this.files.hierarchy(call.owner().asInternalName())
+					.stream()
+					.anyMatch(ASYNCHRONOUS.asMatchPredicate()) ? isAwaited(i, call)
+							: this.paths.leaves(i, this.exception);
+			}
+		}
+		return this.paths.leaves(created, this.exception);
+	}
+
+	// A method that waits for a future receives its exception in a wrapper.
+	private boolean isAwaited(int submitted, InvokeInstruction call) {
+		return !call.type().stringValue().endsWith(")V") && !(this.code.get(submitted + 1) instanceof StackInstruction)
+				&& IntStream.range(submitted, this.code.size())
+					.anyMatch((i) -> this.code.get(i) instanceof InvokeInstruction wait
+							&& AWAITS.matcher(wait.owner().asInternalName() + "." + wait.name()).matches()
+							&& this.paths.leaves(i, wait.name().equalsString("get") ? ExecutionException.class
+									: CompletionException.class));
+	}
+
+	/** Returns the names of the fields of a type that the method reads. */
+	Stream<String> fieldsOf(String type) {
+		return this.code.stream()
+			.flatMap((element) -> (element instanceof FieldInstruction field && field.opcode() == Opcode.GETFIELD
+					&& internalName(field.typeSymbol()).equals(type)) ? Stream.of(field.name().stringValue())
+							: Stream.empty())
+			.distinct();
+	}
+
+	private static String internalName(ClassDesc type) {
+		String descriptor = type.descriptorString();
+		return type.isClassOrInterface() ? descriptor.substring(1, descriptor.length() - 1) : descriptor;
+	}
+
+	record Callee(Opcode opcode, String owner, String name, String descriptor) {
+
+		String signature() {
+			return this.name + this.descriptor;
+		}
+
 	}
 
 }

@@ -1,0 +1,150 @@
+package io.distributedlock.spring.audit;
+
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.Label;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.instruction.BranchInstruction;
+import java.lang.classfile.instruction.ExceptionCatch;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LabelTarget;
+import java.lang.classfile.instruction.LookupSwitchInstruction;
+import java.lang.classfile.instruction.ReturnInstruction;
+import java.lang.classfile.instruction.StoreInstruction;
+import java.lang.classfile.instruction.SwitchCase;
+import java.lang.classfile.instruction.TableSwitchInstruction;
+import java.lang.classfile.instruction.ThrowInstruction;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+
+import io.distributedlock.spring.audit.ClassFiles.Body;
+
+/**
+ * Decides whether an exception leaves a method. It does unless it reaches a handler that
+ * never throws. The compiler turns {@code finally} into a handler that throws.
+ */
+final class ExceptionPaths {
+
+	private final List<CodeElement> code = new ArrayList<>();
+
+	private final List<ExceptionCatch> clauses = new ArrayList<>();
+
+	private final Map<Label, Integer> labels = new HashMap<>();
+
+	private final ClassFiles files;
+
+	ExceptionPaths(Body body, ClassFiles files) {
+		this.files = files;
+		body.accept((element) -> {
+			if (element instanceof ExceptionCatch clause) {
+				this.clauses.add(clause);
+			}
+			else if (element instanceof LabelTarget target) {
+				this.labels.put(target.label(), this.code.size());
+			}
+			this.code.add(element);
+		});
+	}
+
+	List<CodeElement> code() {
+		return this.code;
+	}
+
+	/**
+	 * Returns whether an exception of the element at an index leaves the method.
+	 */
+	boolean leaves(int index, Class<?> exception) {
+		return leaves(index, exception, new HashSet<>());
+	}
+
+	private boolean leaves(int index, Class<?> exception, Set<ExceptionCatch> entered) {
+		return this.clauses.stream()
+			.filter((clause) -> indexOf(clause.tryStart()) <= index && index < indexOf(clause.tryEnd()))
+			.filter((clause) -> catches(clause, exception))
+			.findFirst()
+			.map((clause) -> entered.add(clause)
+					&& throwsOf(clause)
+						.anyMatch((next) -> leaves(next,
+								(this.code.get(next - 1) instanceof InvokeInstruction) ? RuntimeException.class
+										: exception,
+								entered)))
+			.orElse(true);
+	}
+
+	private static boolean catches(ExceptionCatch clause, Class<?> exception) {
+		return clause.catchType()
+			.map((caught) -> Stream.<Class<?>>iterate(exception, Objects::nonNull, Class::getSuperclass)
+				.anyMatch((type) -> caught.name().equalsString(ClassFiles.internalName(type))))
+			.orElse(true);
+	}
+
+	// The code after the statement belongs to the handler if that records the failure.
+	private Stream<Integer> throwsOf(ExceptionCatch clause) {
+		Set<Integer> following = reachableFrom(clause.handler());
+		Set<Integer> own = new HashSet<>(following);
+		own.removeAll(reachableFrom(clause.tryStart()));
+		// The first instruction of each handler stores the exception.
+		boolean records = own.stream().map(this.code::get).filter(ExceptionPaths::stores).count() > 1;
+		return (records ? following : own).stream().filter(this::isThrow);
+	}
+
+	private static boolean stores(CodeElement element) {
+		return element instanceof StoreInstruction || (element instanceof InvokeInstruction call
+				&& (call.owner().asInternalName() + "." + call.name()).matches("java/util/.*\\.(add|put|set)"));
+	}
+
+	// An exhaustive switch contains a throw that is never reached.
+	private boolean isThrow(int index) {
+		if (this.code.get(index) instanceof InvokeInstruction call) {
+			return call.type().stringValue().matches(".*(Exception|Throwable);.*\\).*") && rethrows(call);
+		}
+		return this.code.get(index) instanceof ThrowInstruction
+				&& !(this.code.get(index - 1) instanceof InvokeInstruction created
+						&& created.owner().name().equalsString("java/lang/MatchException"));
+	}
+
+	private boolean rethrows(InvokeInstruction call) {
+		Body helper = this.files.resolve(call.owner().asInternalName(), call.name().stringValue() + call.type());
+		return helper != null
+				&& new ExceptionPaths(helper, this.files).code.stream().anyMatch(ThrowInstruction.class::isInstance);
+	}
+
+	private Set<Integer> reachableFrom(Label start) {
+		Set<Integer> reached = new HashSet<>();
+		Deque<Integer> pending = new ArrayDeque<>(List.of(indexOf(start)));
+		while (!pending.isEmpty()) {
+			int index = pending.remove();
+			if (index < this.code.size() && reached.add(index)) {
+				successors(index).forEach(pending::add);
+			}
+		}
+		return reached;
+	}
+
+	private Stream<Integer> successors(int index) {
+		return switch (this.code.get(index)) {
+			case ReturnInstruction _, ThrowInstruction _ -> Stream.empty();
+			case BranchInstruction jump when jump.opcode() == Opcode.GOTO -> Stream.of(indexOf(jump.target()));
+			case BranchInstruction branch -> Stream.of(index + 1, indexOf(branch.target()));
+			case TableSwitchInstruction table -> targets(table.defaultTarget(), table.cases());
+			case LookupSwitchInstruction lookup -> targets(lookup.defaultTarget(), lookup.cases());
+			default -> Stream.of(index + 1);
+		};
+	}
+
+	private Stream<Integer> targets(Label otherwise, List<SwitchCase> cases) {
+		return Stream.concat(Stream.of(otherwise), cases.stream().map(SwitchCase::target)).map(this::indexOf);
+	}
+
+	private int indexOf(Label label) {
+		return this.labels.getOrDefault(label, this.code.size());
+	}
+
+}
