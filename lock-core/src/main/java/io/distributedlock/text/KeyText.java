@@ -41,7 +41,8 @@ public final class KeyText {
 	/** Maximum number of values in one part of a key. */
 	public static final int MAX_VALUES = 10_000;
 
-	private static final int MAX_DEPTH = 32;
+	/** Maximum nesting of the values in one part of a key. */
+	public static final int MAX_DEPTH = 32;
 
 	private static final String DELIMITERS = "\\,=[]{}()";
 

@@ -33,7 +33,7 @@ public final class KeyShapes {
 
 	final StringValueResolver placeholders;
 
-	private final TestParser parser;
+	final TestParser parser;
 
 	KeyShapes() {
 		MockEnvironment environment = new MockEnvironment().withProperty("app.prefix", "shop")

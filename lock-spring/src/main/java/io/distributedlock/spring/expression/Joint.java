@@ -2,6 +2,7 @@ package io.distributedlock.spring.expression;
 
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Two adjacent operands of a concatenation.
@@ -15,14 +16,21 @@ public record Joint(Operand left, Operand right) {
 	 * Finds the joints at which different values could produce the same text.
 	 */
 	public static List<Joint> findAmbiguous(List<Operand> concatenation) {
+		return Layout.all(concatenation)
+			.stream()
+			.flatMap(Joint::jointsOf)
+			.filter(Joint::isAmbiguous)
+			.distinct()
+			.toList();
+	}
+
+	private static Stream<Joint> jointsOf(Layout layout) {
 		// Digits do not separate numbers.
-		List<Operand> operands = concatenation.stream()
+		List<Operand> operands = layout.operands()
+			.stream()
 			.filter((operand) -> !operand.source().matches("'\\d*'|\\d+"))
 			.toList();
-		return IntStream.range(1, operands.size())
-			.mapToObj((i) -> new Joint(operands.get(i - 1), operands.get(i)))
-			.filter(Joint::isAmbiguous)
-			.toList();
+		return IntStream.range(1, operands.size()).mapToObj((i) -> new Joint(operands.get(i - 1), operands.get(i)));
 	}
 
 	private boolean isAmbiguous() {

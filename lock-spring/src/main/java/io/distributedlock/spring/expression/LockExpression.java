@@ -3,6 +3,7 @@ package io.distributedlock.spring.expression;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -29,6 +30,7 @@ public final class LockExpression {
 
 	private final Analysis analysis;
 
+	// The index of an argument that replaces the evaluator, or -1.
 	private final int argument;
 
 	// Receives each object that becomes the text of the key.
@@ -36,17 +38,17 @@ public final class LockExpression {
 
 	LockExpression(String text, ExpressionSite site, Evaluator evaluator, Analysis analysis) {
 		this(text, site, evaluator, analysis, (_) -> {
-		});
+		}, analysis.argument());
 	}
 
 	private LockExpression(String text, ExpressionSite site, Evaluator evaluator, Analysis analysis,
-			Consumer<Object> objects) {
+			Consumer<Object> objects, int argument) {
 		this.objects = objects;
 		this.text = text;
 		this.site = site;
 		this.evaluator = evaluator;
 		this.analysis = analysis;
-		this.argument = analysis.argument();
+		this.argument = argument;
 	}
 
 	/**
@@ -82,8 +84,21 @@ public final class LockExpression {
 		}
 	}
 
-	LockExpression inspectedBy(Inspector values, Consumer<Object> objects) {
-		return new LockExpression(this.text, this.site, this.evaluator.inspectedBy(values), this.analysis, objects);
+	/**
+	 * Returns an expression with the same value that the checks of a kept key observe.
+	 * @param results receives the value and the arguments of each call
+	 */
+	LockExpression inspectedBy(Inspector values, BiConsumer<@Nullable Object, @Nullable Object[]> results,
+			Consumer<Object> objects) {
+		if (this.analysis.ast() == null) {
+			return new LockExpression(this.text, this.site, this.evaluator, this.analysis, objects, this.argument);
+		}
+		Evaluator inspected = (this.argument >= 0) ? this::evaluate : this.evaluator.inspectedBy(values);
+		return new LockExpression(this.text, this.site, (target, arguments) -> {
+			Object value = inspected.evaluate(target, arguments);
+			results.accept(value, arguments);
+			return value;
+		}, this.analysis, objects, -1);
 	}
 
 	/**
@@ -114,7 +129,7 @@ public final class LockExpression {
 	 * @return its index, or -1 if the expression is more than one variable
 	 */
 	public int argument() {
-		return this.argument;
+		return this.analysis.argument();
 	}
 
 	/**

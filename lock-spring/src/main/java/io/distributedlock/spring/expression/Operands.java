@@ -7,11 +7,13 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
+import io.distributedlock.spring.expression.Operand.Branches;
 import io.distributedlock.spring.expression.Operand.Form;
 
 import org.springframework.expression.spel.SpelNode;
 import org.springframework.expression.spel.ast.CompoundExpression;
 import org.springframework.expression.spel.ast.ConstructorReference;
+import org.springframework.expression.spel.ast.Elvis;
 import org.springframework.expression.spel.ast.Literal;
 import org.springframework.expression.spel.ast.MethodReference;
 import org.springframework.expression.spel.ast.OpPlus;
@@ -41,21 +43,35 @@ public record Operands(ExpressionCheck check) {
 	public List<Operand> of(SpelNode node) {
 		List<SpelNode> children = KeyConcatenation.children(node);
 		return switch (node) {
-			case Literal literal -> List.of(Operand.of(literal.toStringAST(), Form.CONSTANT));
+			case Literal literal ->
+				List.of(Operand.literal(literal.toStringAST(), String.valueOf(literal.getLiteralValue().getValue())));
 			case CompoundExpression _ -> ofPath(children);
 			case OpPlus _ when !isNumber(node) -> ofAll(children);
 			case Operator _ -> List.of(Operand.of(node.toStringAST(), Form.NUMBER));
 			case Ternary _ when children.stream().skip(1).allMatch(StringLiteral.class::isInstance) ->
-				List.of(new Operand(node.toStringAST(), Form.CHOICE,
-						children.stream().skip(1).map(Literals::valueOf).toList()));
-			case ConstructorReference _ when node.getChild(0).toStringAST().endsWith("StringBuilder") ->
-				ofAll(children.subList(1, children.size()));
+				List.of(Operand.choice(node.toStringAST(), children.stream().skip(1).map(Literals::valueOf).toList()));
+			case Ternary _ -> List.of(Operand.of(node.toStringAST(),
+					new Branches(children.getFirst().toStringAST(), of(children.get(1)), of(children.get(2)))));
+			case Elvis _ -> List.of(ofDefault(node, ofAll(children)));
+			case ConstructorReference _ when createsBuilder(node) -> ofAll(children.subList(1, children.size()));
 			default -> List.of(Operand.of(node.toStringAST(), this.check.typeOf(node)));
 		};
 	}
 
+	static boolean createsBuilder(SpelNode constructor) {
+		return constructor.getChild(0).toStringAST().endsWith("StringBuilder");
+	}
+
 	private List<Operand> ofAll(List<SpelNode> nodes) {
 		return nodes.stream().flatMap((node) -> of(node).stream()).toList();
+	}
+
+	// A number with a default is not free text.
+	private Operand ofDefault(SpelNode node, List<Operand> alternatives) {
+		Operand whole = Operand.of(node.toStringAST(), this.check.typeOf(node));
+		return (alternatives.size() > 2 || alternatives.stream().anyMatch(Operand::isFreeText)) ? whole
+				: Operand.of(whole.source(), whole.form(),
+						alternatives.getFirst().pattern() + "|" + alternatives.getLast().pattern());
 	}
 
 	private List<Operand> ofPath(List<SpelNode> steps) {
@@ -71,7 +87,7 @@ public record Operands(ExpressionCheck check) {
 		}
 		List<Operand> receiver = ofPath(steps.subList(0, steps.size() - 1));
 		if (receiver.size() == 1 && receiver.getFirst().form() != Form.TEXT && keepsForm(last, receiver.getFirst())) {
-			return List.of(new Operand(source, receiver.getFirst().form(), receiver.getFirst().choices()));
+			return List.of(receiver.getFirst().printedBy(source));
 		}
 		if (last instanceof MethodReference call && JOINS.matcher(call.getName()).matches()
 				&& receiver.size() + call.getChildCount() > 1) {
@@ -110,7 +126,7 @@ public record Operands(ExpressionCheck check) {
 		List<Operand> operands = new ArrayList<>();
 		for (int i = 0; i < texts.length; i++) {
 			if (i % 2 == 0 || i / 2 >= arguments.size()) {
-				operands.add(Operand.of(ExpressionText.quote(texts[i]), Form.CONSTANT));
+				operands.add(Operand.literal(ExpressionText.quote(texts[i]), texts[i]));
 			}
 			else {
 				// A width, as in %08d, gives a value a fixed length.

@@ -1,6 +1,7 @@
 package io.distributedlock.spring.expression;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -90,7 +91,9 @@ final class SpelEvaluator implements LockExpression.Evaluator {
 		return this.concatenation.checkProjections(value, context);
 	}
 
-	private final class Context extends StandardEvaluationContext {
+	private final class Context extends StandardEvaluationContext implements InspectedValue.Recording {
+
+		private final Map<String, @Nullable Object> values = new HashMap<>();
 
 		private final @Nullable Object[] arguments;
 
@@ -98,6 +101,11 @@ final class SpelEvaluator implements LockExpression.Evaluator {
 			super(new LockExpressionRoot(SpelEvaluator.this.site.method(), target,
 					SpelEvaluator.this.site.targetClass(), arguments.clone()));
 			this.arguments = arguments;
+		}
+
+		@Override
+		public Map<String, @Nullable Object> values() {
+			return this.values;
 		}
 
 		@Override

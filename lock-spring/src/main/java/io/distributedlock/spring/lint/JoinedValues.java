@@ -38,10 +38,7 @@ record JoinedValues(DeclaredKey key) {
 	}
 
 	private String asParts(List<Operand> operands, LockExpression expression) {
-		List<String> parts = operands.stream()
-			.map(Operand::source)
-			.filter((source) -> !source.matches("'[\\p{Punct}\\s]*'"))
-			.toList();
+		List<String> parts = Operand.asParts(operands);
 		return SharedLocks.writeKey(Stream.of(this.key.annotation().getStringArray("key"))
 			.flatMap((written) -> written.equals(expression.toString()) ? parts.stream() : Stream.of(written)));
 	}

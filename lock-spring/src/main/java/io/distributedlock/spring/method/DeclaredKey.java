@@ -5,6 +5,7 @@ import java.util.function.Function;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spring.expression.AnnotationProblem;
+import io.distributedlock.spring.expression.Attribute;
 import io.distributedlock.spring.expression.Confirmation;
 import io.distributedlock.spring.expression.ExpressionSite;
 import io.distributedlock.spring.expression.KeptKey;
@@ -68,8 +69,10 @@ public record DeclaredKey(String name, List<LockExpression> parts, List<LockExpr
 	 * Returns this key with the checks that {@code keepFor} requires for each call.
 	 */
 	public DeclaredKey kept() {
-		return new DeclaredKey(this.name, KeptKey.check(this.parts, this.site),
-				this.lockAll.stream().flatMap((keys) -> KeptKey.check(List.of(keys), this.site).stream()).toList(),
+		return new DeclaredKey(this.name, KeptKey.check(this.parts, Attribute.KEY, this.site),
+				this.lockAll.stream()
+					.flatMap((keys) -> KeptKey.check(List.of(keys), Attribute.LOCK_ALL, this.site).stream())
+					.toList(),
 				this.condition, this.ownName, this.nameInKey, this.named, this.annotation, this.site);
 	}
 

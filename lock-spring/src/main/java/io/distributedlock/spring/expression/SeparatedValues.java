@@ -1,0 +1,129 @@
+package io.distributedlock.spring.expression;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.CompoundExpression;
+import org.springframework.expression.spel.ast.MethodReference;
+import org.springframework.expression.spel.ast.OpPlus;
+import org.springframework.expression.spel.ast.StringLiteral;
+
+/**
+ * Rejects a call if a value contains a separator of its concatenation, so that other
+ * values would produce the same text.
+ */
+final class SeparatedValues {
+
+	private static final String DUPLICATE = " With keepFor, the call would be a duplicate of a call with other values. ";
+
+	private final Map<String, Concatenation> concatenations = new HashMap<>();
+
+	// The separators of the operands that may be lists.
+	private final Map<String, String> lists = new HashMap<>();
+
+	private final LockExpression part;
+
+	private final Attribute attribute;
+
+	private final ExpressionSite site;
+
+	SeparatedValues(LockExpression part, Attribute attribute, ExpressionSite site) {
+		this.part = part;
+		this.attribute = attribute;
+		this.site = site;
+		part.nodes().limit(1).forEach((root) -> collect(root, Set.of()));
+		part.nodes().forEach(this::collectLists);
+	}
+
+	private void collectLists(SpelNode node) {
+		if (node instanceof OpPlus) {
+			KeyConcatenation.children(node).forEach((operand) -> this.lists.put(operand.toStringAST(), ","));
+		}
+		else if (node instanceof MethodReference call && call.getName().equals("join") && call.getChildCount() == 2
+				&& call.getChild(0) instanceof StringLiteral separator) {
+			this.lists.put(call.getChild(1).toStringAST(), Literals.valueOf(separator));
+		}
+	}
+
+	/**
+	 * Finds the outermost concatenations of a tree.
+	 * @param covered the operands of the enclosing concatenation
+	 */
+	private void collect(SpelNode node, Set<Operand> covered) {
+		Set<Operand> inner = covered;
+		for (List<Operand> operands : candidates(node).map(this.part::operandsOf).toList()) {
+			Set<Operand> own = Layout.all(operands)
+				.stream()
+				.flatMap((layout) -> layout.operands().stream())
+				.collect(Collectors.toSet());
+			Separators separators = new Separators(operands, this.site.beans());
+			if (separators.joinsSeveralValues() && !covered.containsAll(own)) {
+				this.concatenations.put(node.toStringAST(), new Concatenation(separators, remedy(node, operands)));
+				inner = own;
+				break;
+			}
+		}
+		for (SpelNode child : KeyConcatenation.children(node)) {
+			collect(child, inner);
+		}
+	}
+
+	// Further steps can follow a concatenation, as in '%s:%s'.formatted(#a, #b).trim().
+	private static Stream<SpelNode> candidates(SpelNode node) {
+		List<SpelNode> steps = (node instanceof CompoundExpression) ? KeyConcatenation.children(node) : List.of();
+		return Stream.concat(Stream.of(node), IntStream.iterate(steps.size() - 1, (n) -> n > 1, (n) -> n - 1)
+			.mapToObj((n) -> Operands.path(steps.subList(0, n))));
+	}
+
+	private String remedy(SpelNode node, List<Operand> operands) {
+		List<String> parts = Operand.asParts(operands);
+		if (this.attribute == Attribute.KEY) {
+			return parts.stream()
+				.map((each) -> "\"" + each.replace("\"", "\\\"") + "\"")
+				.collect(Collectors.joining(", ", "Replace that part of the key with the parts ", "."));
+		}
+		String list = "{" + String.join(", ", parts) + "}";
+		return "Replace the concatenation with " + ((node == this.part.analysis().ast()) ? "{" + list + "}" : list)
+				+ ".";
+	}
+
+	/**
+	 * Checks an expression after its evaluation.
+	 * @param values the values of the call, by their expression
+	 */
+	void check(String source, Map<String, @Nullable Object> values) {
+		checkList(source, values.get(source));
+		Concatenation concatenation = this.concatenations.get(source);
+		String ambiguous = (concatenation != null) ? concatenation.separators().findAmbiguous(values) : null;
+		if (concatenation != null && ambiguous != null) {
+			this.site.confirmation()
+				.requireForCall(
+						() -> "The key does not show where " + ambiguous + " begins or ends, as with 'a:b' and 'c'"
+								+ " or 'a' and 'b:c' around the separator ':'." + DUPLICATE + concatenation.remedy());
+		}
+	}
+
+	private void checkList(String source, @Nullable Object value) {
+		String separator = this.lists.get(source);
+		Collection<?> elements = (separator != null) ? UnstableText.elements(value) : null;
+		if (separator != null && elements != null && elements.stream().anyMatch(CharSequence.class::isInstance)
+				&& !Separators.restores(elements.stream().map(String::valueOf).toList(), separator)) {
+			this.site.confirmation()
+				.requireForCall(() -> "The separator '" + separator + "' does not show where the elements of " + source
+						+ " end." + DUPLICATE + "Use " + source + " itself as a separate part of the key.");
+		}
+	}
+
+	private record Concatenation(Separators separators, String remedy) {
+	}
+
+}
