@@ -23,9 +23,11 @@ final class Receivers {
 	Receivers(ConfigurableListableBeanFactory factory) {
 		this.beans = Stream.of(factory.getBeanNamesForType(Object.class, true, false)).flatMap((name) -> {
 			Object instance = factory.containsSingleton(name) ? factory.getSingleton(name) : null;
-			return (instance != null) ? Stream.of(Receiver.of(instance))
-					: Stream.ofNullable(factory.getType(name, false))
-						.map((type) -> new Receiver(ClassUtils.getUserClass(type), null));
+			if (instance != null) {
+				return Stream.of(Receiver.of(instance));
+			}
+			Class<?> type = factory.getType(name, false);
+			return (type != null) ? Stream.of(new Receiver(ClassUtils.getUserClass(type), null)) : Stream.empty();
 		}).toList();
 	}
 

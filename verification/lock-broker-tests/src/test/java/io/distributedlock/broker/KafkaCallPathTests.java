@@ -90,6 +90,10 @@ class KafkaCallPathTests {
 		});
 	}
 
+	private static void log(Object event) {
+		LoggerFactory.getLogger(KafkaCallPathTests.class).info("{}", event);
+	}
+
 	interface Payer {
 
 		void pay(String id);
@@ -313,10 +317,6 @@ class KafkaCallPathTests {
 			ids.forEach(this.unlocked::pay);
 		}
 
-	}
-
-	private static void log(Object event) {
-		LoggerFactory.getLogger(KafkaCallPathTests.class).info("{}", event);
 	}
 
 	interface Checkout {
