@@ -86,7 +86,8 @@ class DialectTests {
 			assertThat(row.read().wasWaited()).isTrue();
 			tables.claims().readQueues(connection, Map.of("b", row), keys);
 			List<Integer> ahead = new ArrayList<>();
-			assertThat(tables.reservations(connection, "jvm-1", List.of("b"), PollScope.EXCLUSIVE, ahead::add)).isEmpty();
+			assertThat(tables.reservations(connection, "jvm-1", List.of("b"), PollScope.EXCLUSIVE, ahead::add))
+				.isEmpty();
 			row.begin(5000, RULES);
 			new ExclusiveCommands(row).release("attempt-1000", Duration.ZERO);
 			assertThat(row.signals()).singleElement().extracting(Signal::attempt).isEqualTo("attempt-2000");
