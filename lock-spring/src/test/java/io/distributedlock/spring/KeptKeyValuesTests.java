@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockKey;
@@ -110,6 +111,32 @@ class KeptKeyValuesTests {
 	void textsThatOnlyTogetherResembleAFixedFormatAreAccepted() {
 		assertThat(key(kept("three", "#a + ':' + #b + ':' + #c"), "10", "15", "x").parts()).containsExactly("10:15:x");
 		assertThat(key(kept("three", "#a + '-' + #b + '-' + #c"), "2026", "01", "01").parts()).hasSize(1);
+		LockOperation optional = kept("three", "#a + ':' + #b + (#c == null ? '' : ':' + #c)");
+		assertThat(key(optional, "10", "15", ID).parts()).containsExactly("10:15:" + ID);
+		assertThat(key(optional, "x", "10", "15").parts()).containsExactly("x:10:15");
+		assertThat(rejection(optional, "x", "10:15", null)).contains("where #b begins or ends");
+		LockOperation list = kept("batch", "T(String).join(':', #ids)");
+		assertThat(key(list, List.of("7", "10", "15")).parts()).containsExactly("7:10:15");
+		assertThat(rejection(list, List.of("7", "10:15"))).contains("where the elements of #ids end");
+		assertThat(key(kept("batch", "'r:' + #ids"), List.of("10:15", "10:30")).parts()).hasSize(1);
+	}
+
+	@Test
+	void remedyForANestedConcatenationKeepsTheRestOfThePart() {
+		for (String key : List.of("{#a + ':' + #b, #c}", "(#a + ':' + #b).toLowerCase()")) {
+			assertThat(rejection(kept("three", key), "a:b", "c", "d")).contains("keep the other values");
+		}
+		assertThat(rejection(kept("three", "#a + ':' + #b"), "a:b", "c", "d")).doesNotContain("keep the other values");
+	}
+
+	@Test
+	void keyWithTenOptionalValuesIsAccepted() {
+		String key = IntStream.range(0, 10)
+			.mapToObj((i) -> " + (#b == null ? '' : ':%d=' + #b)".formatted(i))
+			.collect(Collectors.joining("", "#a", ""));
+		LockOperation operation = kept("texts", key);
+		assertThat(key(operation, "a", null).parts()).containsExactly("a");
+		assertThat(key(operation, "a", "b")).isEqualTo(key(plain("texts", key), "a", "b"));
 	}
 
 	@ParameterizedTest

@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -89,7 +90,10 @@ final class SeparatedValues {
 		if (this.attribute == Attribute.KEY) {
 			return parts.stream()
 				.map((each) -> "\"" + each.replace("\"", "\\\"") + "\"")
-				.collect(Collectors.joining(", ", "Replace that part of the key with the parts ", "."));
+				.collect(Collectors.joining(", ", "Replace that part of the key with the parts ", "."))
+					+ (operands.equals(this.part.operandsOf(Objects.requireNonNull(this.part.analysis().ast()))) ? ""
+							: " The concatenation is inside a larger expression, so also keep the other values of that"
+									+ " expression as parts, and apply its methods to each new part.");
 		}
 		String list = "{" + String.join(", ", parts) + "}";
 		return "Replace the concatenation with " + ((node == this.part.analysis().ast()) ? "{" + list + "}" : list)

@@ -8,7 +8,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import io.distributedlock.spring.expression.Layout.Piece;
 import org.jspecify.annotations.Nullable;
@@ -21,8 +23,9 @@ import org.springframework.util.ConcurrentLruCache;
  * text has only one such result, so two accepted calls with different values have
  * different texts.
  * <p>
- * By that rule, free text ends after a UUID or an ISO date or time, or else at the first
- * separator after which the following operands fit.
+ * That rule prefers a split in which no free text contains a separator. Otherwise, free
+ * text ends after a UUID or an ISO date or time, or else at the first separator after
+ * which the following operands fit.
  */
 final class Separators {
 
@@ -33,14 +36,14 @@ final class Separators {
 	private static final String FIXED_OR_SHORTEST = "(?:%1$s)\\z|(?!(?:%1$s)\\z)(?:%1$s|.*?)"
 		.formatted(Operand.FIXED_FORMAT);
 
-	private static final List<String> FREE_TEXT_RULES = List.of(FIXED_OR_SHORTEST, ".*?");
-
 	private static final ConcurrentLruCache<String, Pattern> PATTERNS = new ConcurrentLruCache<>(1024,
 			(regex) -> Pattern.compile(regex, Pattern.DOTALL));
 
 	private final List<Operand> operands;
 
 	private final List<Layout> layouts;
+
+	private final List<String> freeTextRules;
 
 	private final KeyBeans beans;
 
@@ -51,6 +54,21 @@ final class Separators {
 			.stream()
 			.sorted(Comparator.comparingInt((layout) -> -layout.variables().size()))
 			.toList();
+		String separators = this.layouts.stream()
+			.flatMap(Separators::literals)
+			.distinct()
+			.collect(Collectors.joining())
+			.replaceAll("[\\p{L}\\p{N}]", "");
+		// The colon leaves a time to the second rule, whatever the separator is.
+		this.freeTextRules = List.of("[^:" + JOINT + Pattern.quote(separators) + "]*?", FIXED_OR_SHORTEST, ".*?");
+	}
+
+	private static Stream<String> literals(Layout layout) {
+		return layout.pieces()
+			.stream()
+			.map(Piece::operand)
+			.filter(Operand::isLiteral)
+			.map((literal) -> literal.choices().getFirst());
 	}
 
 	boolean joinsSeveralValues() {
@@ -76,7 +94,7 @@ final class Separators {
 				spans.add(new Span(piece.position(), start, text.length()));
 			}
 		}
-		List<Span> restored = split(text, texts, (operand) -> values.containsKey(operand.source())
+		List<Span> restored = split(text.toString(), texts, (operand) -> values.containsKey(operand.source())
 				&& !PATTERNS.get(operand.pattern()).matcher(texts.apply(operand)).matches());
 		return IntStream.range(0, spans.size())
 			.filter((i) -> !restored.contains(spans.get(i)))
@@ -89,7 +107,8 @@ final class Separators {
 	 * Returns whether the rule restores the elements of a list that a separator joins.
 	 */
 	static boolean restores(List<String> elements, String separator) {
-		return PATTERNS.get("\\G(" + FIXED_OR_SHORTEST + ")(?:" + Pattern.quote(separator) + "|\\z)")
+		// Two-digit elements around a colon are more likely than a time.
+		return PATTERNS.get("\\G(\\d\\d(?=:)|" + FIXED_OR_SHORTEST + ")(?:" + Pattern.quote(separator) + "|\\z)")
 			.matcher(String.join(separator, elements))
 			.results()
 			.limit(elements.size())
@@ -108,9 +127,13 @@ final class Separators {
 	 * @param irregular tests whether a value lacks the usual format of its type, as with
 	 * a custom {@code toString()}. It is then free text.
 	 */
-	private List<Span> split(CharSequence text, Function<Operand, String> texts, Predicate<Operand> irregular) {
-		for (String freeText : FREE_TEXT_RULES) {
-			for (Layout layout : this.layouts) {
+	private List<Span> split(String text, Function<Operand, String> texts, Predicate<Operand> irregular) {
+		// Each optional value doubles the number of layouts.
+		List<Layout> possible = this.layouts.stream()
+			.filter((layout) -> literals(layout).allMatch(text::contains))
+			.toList();
+		for (String freeText : this.freeTextRules) {
+			for (Layout layout : possible) {
 				Matcher matcher = PATTERNS.get(regex(layout, freeText, texts, irregular)).matcher(text);
 				if (matcher.matches()) {
 					List<Piece> variables = layout.variables();
