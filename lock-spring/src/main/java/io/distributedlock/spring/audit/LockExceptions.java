@@ -27,7 +27,7 @@ import org.springframework.scheduling.annotation.Async;
 /**
  * Finds a lock whose exception can leave a method of a bean. Each lock that the method
  * reaches counts, unless its exception is handled or is thrown on another thread. A
- * search reads each method of a bean at most once.
+ * method without such a lock is read once for all listeners.
  */
 final class LockExceptions {
 
@@ -36,6 +36,9 @@ final class LockExceptions {
 	private final ClassFiles files;
 
 	private final Receivers receivers;
+
+	// Between two searches, this contains only methods that reach no such lock.
+	private final Set<List<?>> visited = new HashSet<>();
 
 	LockExceptions(Application application, ConfigurableListableBeanFactory beans) {
 		this.application = application;
@@ -58,15 +61,16 @@ final class LockExceptions {
 
 		private final Deque<Visit> pending = new ArrayDeque<>();
 
-		private final Set<List<?>> visited = new HashSet<>();
-
 		private final Class<?> exception;
 
 		private final Receiver listener;
 
+		private final String applicationPackage;
+
 		Search(Class<?> exception, Receiver listener) {
 			this.exception = exception;
 			this.listener = listener;
+			this.applicationPackage = ClassFiles.internalName(listener.type()).replaceFirst("^(([^/]+/){0,2}).*", "$1");
 		}
 
 		Optional<String> run(String signature) {
@@ -75,6 +79,9 @@ final class LockExceptions {
 				Visit visit = this.pending.remove();
 				UncaughtCalls code = new UncaughtCalls(visit.body(), this.exception, LockExceptions.this.files);
 				source = code.calls().flatMap((callee) -> follow(visit, code, callee).stream()).findFirst();
+			}
+			if (source.isPresent()) {
+				LockExceptions.this.visited.clear();
 			}
 			return source;
 		}
@@ -102,7 +109,8 @@ final class LockExceptions {
 		}
 
 		private void read(Receiver receiver, @Nullable Body body) {
-			if (body != null && this.visited.add(List.of(receiver, body.owner(), body.signature()))) {
+			if (body != null && LockExceptions.this.visited
+				.add(List.of(this.exception, this.applicationPackage, receiver, body.owner(), body.signature()))) {
 				this.pending.add(new Visit(receiver, body));
 			}
 		}
@@ -145,8 +153,7 @@ final class LockExceptions {
 
 		// The search would otherwise read whole libraries.
 		private boolean isOfApplication(String type) {
-			return type
-				.startsWith(ClassFiles.internalName(this.listener.type()).replaceFirst("^(([^/]+/){0,2}).*", "$1"));
+			return type.startsWith(this.applicationPackage);
 		}
 
 	}

@@ -2,7 +2,9 @@ package io.distributedlock.spring.audit;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -19,6 +21,8 @@ import org.springframework.util.ReflectionUtils;
 final class Receivers {
 
 	private final List<Receiver> beans;
+
+	private final Map<String, List<Receiver>> byType = new HashMap<>();
 
 	Receivers(ConfigurableListableBeanFactory factory) {
 		this.beans = Stream.of(factory.getBeanNamesForType(Object.class, true, false)).flatMap((name) -> {
@@ -51,7 +55,9 @@ final class Receivers {
 	 * Returns the beans of a type. A type of the JDK is too general to identify any.
 	 */
 	Stream<Receiver> ofType(String type) {
-		return type.startsWith("java/") ? Stream.empty() : this.beans.stream().filter((bean) -> bean.is(type));
+		return type.startsWith("java/") ? Stream.empty()
+				: this.byType.computeIfAbsent(type, (_) -> this.beans.stream().filter((bean) -> bean.is(type)).toList())
+					.stream();
 	}
 
 	/**

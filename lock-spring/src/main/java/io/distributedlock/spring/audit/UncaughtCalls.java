@@ -24,8 +24,9 @@ import io.distributedlock.spring.audit.ClassFiles.Body;
  */
 final class UncaughtCalls {
 
-	private static final Pattern ASYNCHRONOUS = Pattern.compile("java/lang/Thread(\\$.*)?|.*/TaskScheduler"
-			+ "|java/util/concurrent/\\w*(Executor|Service|Pool|CompletableFuture|CompletionStage)");
+	private static final Pattern ASYNCHRONOUS = Pattern
+		.compile("java/lang/Thread(\\$.*)?|java/util/Timer|.*/TaskScheduler"
+				+ "|java/util/concurrent/\\w*(Executor|Service|Pool|CompletableFuture|CompletionStage)");
 
 	private static final Pattern AWAITS = Pattern.compile("java/util/concurrent/\\w*(Future|Task)\\.(get|join)");
 
@@ -77,23 +78,44 @@ final class UncaughtCalls {
 
 	// The receiver of a callback is the next call that uses one of its types.
 	private boolean callbackCanThrow(int created, Set<String> types) {
-		for (int i = created + 1; i < this.code.size(); i++) {
-			if (this.code.get(i) instanceof InvokeInstruction call
+		return usesOf(types, created + 1).findFirst()
+			.map((use) -> isGuarded(use.call(), types) ? isAwaited(use) : canThrow(use))
+			.orElseGet(() -> this.paths.leaves(created, this.exception));
+	}
+
+	private Stream<Use> usesOf(Set<String> types, int start) {
+		return IntStream.range(start, this.code.size())
+			.boxed()
+			.flatMap((i) -> (this.code.get(i) instanceof InvokeInstruction call
 					&& Stream.concat(Stream.of(call.owner().asSymbol()), call.typeSymbol().parameterList().stream())
 						.map(UncaughtCalls::internalName)
-						.anyMatch((type) -> types.contains(type) && !type.equals("java/lang/Object"))) {
-				return this.files.hierarchy(call.owner().asInternalName())
-					.stream()
-					.anyMatch(ASYNCHRONOUS.asMatchPredicate()) ? isAwaited(i, call)
-							: this.paths.leaves(i, this.exception);
-			}
+						.anyMatch((type) -> types.contains(type) && !type.equals("java/lang/Object")))
+								? Stream.of(new Use(i, call)) : Stream.empty());
+	}
+
+	// The receiver can handle the exception itself, or pass the callback to an executor.
+	private boolean isGuarded(InvokeInstruction call, Set<String> types) {
+		Body body = this.files.resolve(call.owner().asInternalName(), call.name().stringValue() + call.type());
+		if (body == null) {
+			return false;
 		}
-		return this.paths.leaves(created, this.exception);
+		UncaughtCalls receiver = new UncaughtCalls(body, this.exception, this.files);
+		List<Use> uses = receiver.usesOf(types, 0).toList();
+		return !uses.isEmpty() && uses.stream().noneMatch(receiver::canThrow);
+	}
+
+	private boolean canThrow(Use use) {
+		return this.files.hierarchy(use.call().owner().asInternalName())
+			.stream()
+			.anyMatch(ASYNCHRONOUS.asMatchPredicate()) ? isAwaited(use)
+					: this.paths.leaves(use.index(), this.exception);
 	}
 
 	// A method that waits for a future receives its exception in a wrapper.
-	private boolean isAwaited(int submitted, InvokeInstruction call) {
-		return !call.type().stringValue().endsWith(")V") && !(this.code.get(submitted + 1) instanceof StackInstruction)
+	private boolean isAwaited(Use use) {
+		int submitted = use.index();
+		return !use.call().type().stringValue().endsWith(")V")
+				&& !(this.code.get(submitted + 1) instanceof StackInstruction)
 				&& IntStream.range(submitted, this.code.size())
 					.anyMatch((i) -> this.code.get(i) instanceof InvokeInstruction wait
 							&& AWAITS.matcher(wait.owner().asInternalName() + "." + wait.name()).matches()
@@ -113,6 +135,9 @@ final class UncaughtCalls {
 	private static String internalName(ClassDesc type) {
 		String descriptor = type.descriptorString();
 		return type.isClassOrInterface() ? descriptor.substring(1, descriptor.length() - 1) : descriptor;
+	}
+
+	private record Use(int index, InvokeInstruction call) {
 	}
 
 	record Callee(Opcode opcode, String owner, String name, String descriptor) {

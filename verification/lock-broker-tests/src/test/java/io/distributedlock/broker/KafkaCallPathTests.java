@@ -4,6 +4,8 @@ import java.io.StringReader;
 import java.time.DayOfWeek;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Timer;
+import java.util.TimerTask;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
@@ -92,6 +94,28 @@ class KafkaCallPathTests {
 
 	private static void log(Object event) {
 		LoggerFactory.getLogger(KafkaCallPathTests.class).info("{}", event);
+	}
+
+	private static void runOrLog(Runnable task) {
+		try {
+			task.run();
+		}
+		catch (LockException ex) {
+			log(ex);
+		}
+	}
+
+	private static void runOrRepeat(Runnable task) {
+		try {
+			task.run();
+		}
+		catch (LockException ex) {
+			task.run();
+		}
+	}
+
+	private static CompletableFuture<Void> runInBackground(Runnable task) {
+		return CompletableFuture.runAsync(task);
 	}
 
 	interface Payer {
@@ -248,6 +272,21 @@ class KafkaCallPathTests {
 		}
 
 		@KafkaListener(topics = "t")
+		void joiningAHelper(String id) {
+			runInBackground(() -> this.payments.pay(id)).join();
+		}
+
+		@KafkaListener(topics = "t")
+		void repeatingInAHelper(String id) {
+			runOrRepeat(() -> this.payments.pay(id));
+		}
+
+		@KafkaListener(topics = "t")
+		void sharingAMethodWithAnotherListener(String id) {
+			helper(id);
+		}
+
+		@KafkaListener(topics = "t")
 		void several(String id) {
 			this.locks.executeAll(List.of(LockRequest.of("payment", id)), (_) -> id);
 		}
@@ -310,6 +349,24 @@ class KafkaCallPathTests {
 			CompletableFuture.completedFuture(id).thenAcceptAsync(this.payments::pay, ForkJoinPool.commonPool());
 			this.payments.payLater(id, this.payments);
 			this.kafka.send("started", id).join();
+		}
+
+		@KafkaListener(topics = "t")
+		void inHelpers(String id) {
+			runOrLog(() -> this.payments.pay(id));
+			runInBackground(() -> this.payments.pay(id));
+		}
+
+		@KafkaListener(topics = "t")
+		void onATimer(String id) {
+			new Timer().schedule(new TimerTask() {
+
+				@Override
+				public void run() {
+					payments().pay(id);
+				}
+
+			}, 1);
 		}
 
 		@KafkaListener(topics = "t")
