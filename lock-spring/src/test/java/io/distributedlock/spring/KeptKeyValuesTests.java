@@ -2,6 +2,7 @@ package io.distributedlock.spring;
 
 import java.lang.reflect.Method;
 import java.math.BigDecimal;
+import java.security.Principal;
 import java.time.LocalDate;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -48,7 +49,7 @@ class KeptKeyValuesTests {
 					"(#a + ':' + #b).trim()", "new StringBuilder(#a).append(':').append(#b).toString()",
 					"#a + T(java.io.File).pathSeparator + #b", "@keys.of(#a + ':' + #b)", "{#a + ':' + #b, 1}",
 					"#a + ':' + (#b ?: '')", "(#a ?: 'x') + ':' + #b", "#a + (#b == null ? '' : ':' + #b)" })
-	void separatorInAnEarlierTextIsRejectedAndTheRemediesWork(String key) {
+	void otherValuesWithTheSameTextAreRejectedAndTheRemediesWork(String key) {
 		LockOperation operation = kept("texts", key);
 		assertThat(key(operation, "a", "b:c")).isEqualTo(key(plain("texts", key), "a", "b:c"));
 		String message = rejection(operation, "a:b", "c");
@@ -63,7 +64,9 @@ class KeptKeyValuesTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "#a + ':' + #b", "{#a}.![#this + ':' + #b]", "{#a + ':' + #b}" })
 	void remedyForASeparatorInLockAllWorks(String keys) {
-		String list = rejection(parse("texts", Map.of("name", "n", "lockAll", keys, "keepFor", "1m")), "a:b", "c")
+		LockOperation operation = parse("texts", Map.of("name", "n", "lockAll", keys, "keepFor", "1m"));
+		key(operation, "a", "b:c");
+		String list = rejection(operation, "a:b", "c")
 			.replaceAll(".*Replace the concatenation with (.*?})\\. .*", "$1");
 		LockOperation corrected = parse("texts",
 				Map.of("name", "n", "lockAll", keys.replaceAll("#\\w+ \\+ ':' \\+ #b", list), "keepFor", "1m"));
@@ -86,47 +89,41 @@ class KeptKeyValuesTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "-, " + ID, "-, 2026-01-01", ":, 2026-01-01T10:15:30Z", ":, 2026-01-01T10:15+01:00", ":, 10:15:30",
-			"., 2026-01-01T10:15:30.123", "-, 2026-01-01T10:15:30-05:00[America/New_York]" })
-	void textWithAFixedFormatCanContainTheSeparator(String separator, String text) {
+	@CsvSource({ "-, " + ID, "-, ORD-2026-001", "_, cus_N1", "-, mary-ann@example.com", ":, https://example.com:8080",
+			":, 2026-01-01T10:15+01:00", ":, shop:order:" })
+	void textsCanContainTheSeparatorAndBeRepeated(String separator, String text) {
 		LockOperation operation = kept("texts", "#a + '" + separator + "' + #b");
-		assertThat(key(operation, text, text).parts()).containsExactly(text + separator + text);
-		assertThat(key(operation, text, "x" + separator + "y").parts()).hasSize(1);
-		LockOperation optional = kept("texts", "#a + (#b == null ? '' : '" + separator + "' + #b)");
-		assertThat(key(optional, text, null).parts()).containsExactly(text);
+		for (int i = 0; i < 2; i++) {
+			assertThat(key(operation, text, text).parts()).containsExactly(text + separator + text);
+			assertThat(key(operation, text, "x" + separator + "y").parts()).hasSize(1);
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "(#a + ':' + (#b ?: 'eu')).toLowerCase()", "#a.toLowerCase() + ':' + (#b == null ? 'eu' : #b)" })
+	void valuesThatTheKeyTreatsAsEqualAreAccepted(String key) {
+		LockOperation operation = kept("texts", key);
+		assertThat(key(operation, "A", null)).isEqualTo(key(operation, "a", "eu"));
 	}
 
 	@ParameterizedTest
 	@ValueSource(strings = { "'r:' + #ids", "T(String).join(',', #ids)" })
-	void separatorInAnElementOfAListIsRejectedAndTheRemedyWorks(String key) {
-		assertThat(key(kept("batch", key), List.of("a:b", "", ID)))
-			.isEqualTo(key(plain("batch", key), List.of("a:b", "", ID)));
-		assertThat(rejection(kept("batch", key), List.of("a,b"))).contains("Use #ids itself as a separate part");
+	void otherElementsWithTheSameTextAreRejectedAndTheRemedyWorks(String key) {
+		LockOperation operation = kept("batch", key);
+		assertThat(key(operation, List.of("a", "b"))).isEqualTo(key(plain("batch", key), List.of("a", "b")));
+		assertThat(rejection(operation, List.of("a,b"))).contains("Use #ids itself as a separate part");
 		assertThat(key(kept("batch", "#ids"), List.of("a,b")))
 			.isNotEqualTo(key(kept("batch", "#ids"), List.of("a", "b")));
-		assertThat(key(kept("batch", "T(String).join('-', #ids)"), List.of(ID, ID)).parts()).hasSize(1);
-	}
-
-	@Test
-	void textsThatOnlyTogetherResembleAFixedFormatAreAccepted() {
-		assertThat(key(kept("three", "#a + ':' + #b + ':' + #c"), "10", "15", "x").parts()).containsExactly("10:15:x");
-		assertThat(key(kept("three", "#a + '-' + #b + '-' + #c"), "2026", "01", "01").parts()).hasSize(1);
-		LockOperation optional = kept("three", "#a + ':' + #b + (#c == null ? '' : ':' + #c)");
-		assertThat(key(optional, "10", "15", ID).parts()).containsExactly("10:15:" + ID);
-		assertThat(key(optional, "x", "10", "15").parts()).containsExactly("x:10:15");
-		assertThat(rejection(optional, "x", "10:15", null)).contains("where #b begins or ends");
-		LockOperation list = kept("batch", "T(String).join(':', #ids)");
-		assertThat(key(list, List.of("7", "10", "15")).parts()).containsExactly("7:10:15");
-		assertThat(rejection(list, List.of("7", "10:15"))).contains("where the elements of #ids end");
-		assertThat(key(kept("batch", "'r:' + #ids"), List.of("10:15", "10:30")).parts()).hasSize(1);
 	}
 
 	@Test
 	void remedyForANestedConcatenationKeepsTheRestOfThePart() {
-		for (String key : List.of("{#a + ':' + #b, #c}", "(#a + ':' + #b).toLowerCase()")) {
-			assertThat(rejection(kept("three", key), "a:b", "c", "d")).contains("keep the other values");
+		for (String key : List.of("{#a + ':' + #b, #c}", "(#a + ':' + #b).toLowerCase()", "#a + ':' + #b")) {
+			LockOperation operation = kept("three", key);
+			key(operation, "a", "b:c", "d");
+			assertThat(rejection(operation, "a:b", "c", "d").contains("keep the other values"))
+				.isEqualTo(!key.startsWith("#"));
 		}
-		assertThat(rejection(kept("three", "#a + ':' + #b"), "a:b", "c", "d")).doesNotContain("keep the other values");
 	}
 
 	@Test
@@ -175,12 +172,6 @@ class KeptKeyValuesTests {
 							Stream.generate(() -> pick(fragments, random)).limit(2).collect(Collectors.joining()),
 							random.nextLong(-1, 2), null, pick(List.of(Kind.values()), random), null, null })
 					.limit(1000));
-	}
-
-	@Test
-	void textWithManySeparatorsIsDecidedWithoutTryingEachSplit() {
-		LockOperation operation = kept("three", "#a + ':' + #b + ':' + #b + ':' + #b + (#c == null ? '' : '|' + #c)");
-		assertThat(rejection(operation, "a", ":".repeat(30_000), null)).contains("where #b begins or ends");
 	}
 
 	@ParameterizedTest
@@ -239,8 +230,18 @@ class KeptKeyValuesTests {
 
 	@Test
 	void customTextOfARecordIsFreeText() {
-		assertThat(rejection(kept("labeled", "#label + ':' + #amount + ':' + #label.note"), new Label("a:1", "b"), 1))
-			.contains("where #label begins or ends");
+		LockOperation operation = kept("labeled", "#label + ':' + #amount + ':' + #label.note");
+		key(operation, new Label("a", "1:b"), 1);
+		assertThat(rejection(operation, new Label("a:1", "b"), 1)).contains("the same text");
+	}
+
+	@Test
+	void optionalComponentMayBeMissingIfTheOtherArgumentsDescribeTheCaller() {
+		LockOperation operation = kept("submit", "#request");
+		Principal caller = () -> "alice";
+		assertThat(key(operation, new Request(1L, null), caller))
+			.isNotEqualTo(key(operation, new Request(2L, null), caller));
+		assertThat(rejection(operation, new Request(null, null), caller)).contains("is null or empty");
 	}
 
 	private static void assertDistinct(LockOperation operation, Stream<Object[]> calls) {
@@ -251,7 +252,7 @@ class KeptKeyValuesTests {
 				assertThat(accepted.computeIfAbsent(key(operation, arguments), (_) -> values)).isEqualTo(values);
 			}
 			catch (IllegalArgumentException ex) {
-				assertThat(ex).hasMessageMatching("(?s).*(begins or ends|null|blank).*");
+				assertThat(ex).hasMessageMatching("(?s).*(the same text|null|blank).*");
 			}
 		});
 		assertThat(accepted).hasSizeGreaterThan(20);
@@ -327,6 +328,9 @@ class KeptKeyValuesTests {
 		}
 
 		public void batch(List<String> ids) {
+		}
+
+		public void submit(Request request, Principal caller) {
 		}
 
 		public void single(Request request) {

@@ -8,6 +8,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import io.distributedlock.spring.expression.Components.Component;
@@ -126,7 +127,7 @@ public final class KeptKey {
 	private void checkComponents(String source, Object value, @Nullable Object[] arguments, BooleanSupplier printed) {
 		for (Component component : Components.of(source, value, this.site)) {
 			if (isMissing(component.value())) {
-				if (!isOptional(source, arguments) && printed.getAsBoolean()) {
+				if (!isOptional(source, arguments) && !isWholeRequest(source, arguments) && printed.getAsBoolean()) {
 					this.site.confirmation().requireForCall(() -> describeMissing(source, component));
 				}
 				return;
@@ -149,6 +150,16 @@ public final class KeptKey {
 		return this.hasAllArguments && (argument(source) != null || ALL_ARGUMENTS.contains(source))
 				&& (Stream.of(this.site.declaredArguments(arguments)).anyMatch(this::hasValue)
 						|| this.operands.stream().anyMatch(Operand::isSupplied));
+	}
+
+	// Other arguments that are no values, such as a Principal, only describe the caller.
+	private boolean isWholeRequest(String source, @Nullable Object[] arguments) {
+		Integer index = argument(source);
+		return index != null && hasValue(arguments[index]) && IntStream.range(0, arguments.length)
+			.filter((other) -> other != index)
+			.mapToObj((other) -> this.site.method().getParameterTypes()[other])
+			.allMatch((type) -> type.isInterface() && !type.getName().startsWith("java.util.")
+					&& !KeyText.isScalar(type));
 	}
 
 	private boolean hasValue(@Nullable Object argument) {

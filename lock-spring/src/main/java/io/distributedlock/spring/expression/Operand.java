@@ -1,14 +1,11 @@
 package io.distributedlock.spring.expression;
 
-import java.math.BigInteger;
-import java.util.Comparator;
 import java.util.Currency;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -21,25 +18,12 @@ import org.springframework.util.ClassUtils;
  * @param source its expression
  * @param form which texts it can have
  * @param choices those texts if the form is {@link Form#CHOICE}, or the text of a literal
- * @param pattern a regular expression for its usual texts, without capturing groups
  * @param branches the alternatives if it has the form {@code a ? b : c}
  */
-public record Operand(String source, Form form, List<String> choices, String pattern, @Nullable Branches branches) {
+public record Operand(String source, Form form, List<String> choices, @Nullable Branches branches) {
 
-	private static final String UUID_FORMAT = "\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}";
-
-	private static final String TIME_FORMAT = "(?:[01]\\d|2[0-3]):[0-5]\\d(?::[0-5]\\d(?:\\.\\d{1,9})?)?"
-			+ "(?:Z|[+-]\\d\\d:\\d\\d)?(?:\\[[\\w/+-]+])?";
-
-	/** A canonical UUID, or an ISO date or time. */
-	static final String FIXED_FORMAT = UUID_FORMAT + "|\\d{4}-[01]\\d-[0-3]\\d(?:T" + TIME_FORMAT + ")?|" + TIME_FORMAT;
-
-	private static final String FREE_TEXT = ".*";
-
-	private static final Set<Class<?>> INTEGERS = Set.of(Byte.class, Short.class, Integer.class, Long.class,
-			BigInteger.class);
-
-	private static final Set<Class<?>> FIXED_LENGTH = Set.of(Boolean.class, Character.class, Currency.class);
+	private static final Set<Class<?>> FIXED_LENGTH = Set.of(UUID.class, Boolean.class, Character.class,
+			Currency.class);
 
 	private static final Pattern CONSTANT = Pattern
 		.compile("T\\([\\w.$]+\\)\\.\\w+|(#root\\.)?(method(Name)?|target(Class|Type))\\b[\\w.()]*");
@@ -51,33 +35,19 @@ public record Operand(String source, Form form, List<String> choices, String pat
 	private static final Pattern CLASS_NAME = Pattern.compile("\\b(class|getClass\\(\\))\\.[\\w()]+$");
 
 	static Operand of(String source, Form form) {
-		return of(source, form, switch (form) {
-			case DELIMITED -> FIXED_FORMAT + "|\\d{4}-\\d\\d|\\p{Alnum}+(?:\\[.*?])?";
-			// The result of each operator has this form, also that of a comparison.
-			case NUMBER -> "-?\\d+(?:\\.\\d+)?(?:E[+-]?\\d+)?|true|false";
-			case CONSTANT, CHOICE, TEXT -> FREE_TEXT;
-		});
-	}
-
-	static Operand of(String source, Form form, String pattern) {
-		return new Operand(source, form, List.of(), pattern, null);
+		return new Operand(source, form, List.of(), null);
 	}
 
 	static Operand of(String source, Branches branches) {
-		return new Operand(source, Form.TEXT, List.of(), FREE_TEXT, branches);
+		return new Operand(source, Form.TEXT, List.of(), branches);
 	}
 
 	static Operand literal(String source, String text) {
-		return new Operand(source, Form.CONSTANT, List.of(text), Pattern.quote(text), null);
+		return new Operand(source, Form.CONSTANT, List.of(text), null);
 	}
 
 	static Operand choice(String source, List<String> choices) {
-		return new Operand(source, Form.CHOICE, choices,
-				choices.stream()
-					.sorted(Comparator.comparingInt(String::length).reversed())
-					.map(Pattern::quote)
-					.collect(Collectors.joining("|")),
-				null);
+		return new Operand(source, Form.CHOICE, choices, null);
 	}
 
 	static Operand of(String source, Class<?> declared) {
@@ -88,12 +58,6 @@ public record Operand(String source, Form form, List<String> choices, String pat
 		if (type.isEnum()) {
 			return choice(source,
 					Stream.of(type.getEnumConstants()).map((constant) -> ((Enum<?>) constant).name()).toList());
-		}
-		if (type == UUID.class) {
-			return of(source, Form.DELIMITED, UUID_FORMAT);
-		}
-		if (INTEGERS.contains(type)) {
-			return of(source, Form.NUMBER, "-?\\d+");
 		}
 		if (FIXED_LENGTH.contains(type) || type.isRecord() || type.getPackageName().equals("java.time")) {
 			return of(source, Form.DELIMITED);
@@ -108,7 +72,7 @@ public record Operand(String source, Form form, List<String> choices, String pat
 	public static List<String> asParts(List<Operand> concatenation) {
 		return concatenation.stream()
 			.map(Operand::source)
-			.filter((source) -> !source.matches("'[\\p{Punct}\\s]*'"))
+			.filter((source) -> !source.matches("'[\\p{Punct}\\s]*'|@\\w+"))
 			.map((source) -> (!source.startsWith("'") && source.contains("''")) ? "':' + " + source : source)
 			.toList();
 	}
@@ -117,16 +81,11 @@ public record Operand(String source, Form form, List<String> choices, String pat
 	 * Returns the operand for an expression that changes at most the case of this text.
 	 */
 	Operand printedBy(String expression) {
-		return new Operand(expression, this.form, (this.form == Form.CHOICE) ? this.choices : List.of(),
-				isFreeText() ? FREE_TEXT : "(?i:" + this.pattern + ")", null);
+		return new Operand(expression, this.form, (this.form == Form.CHOICE) ? this.choices : List.of(), null);
 	}
 
 	boolean isLiteral() {
 		return this.form == Form.CONSTANT && !this.choices.isEmpty();
-	}
-
-	boolean isFreeText() {
-		return this.pattern.equals(FREE_TEXT);
 	}
 
 	/**
@@ -171,11 +130,10 @@ public record Operand(String source, Form form, List<String> choices, String pat
 	/**
 	 * The alternatives of {@code a ? b : c}.
 	 *
-	 * @param condition the expression that selects one
 	 * @param ifTrue the operands of the first
 	 * @param ifFalse the operands of the second
 	 */
-	public record Branches(String condition, List<Operand> ifTrue, List<Operand> ifFalse) {
+	public record Branches(List<Operand> ifTrue, List<Operand> ifFalse) {
 	}
 
 	/**

@@ -51,8 +51,7 @@ public record Operands(ExpressionCheck check) {
 			case Ternary _ when children.stream().skip(1).allMatch(StringLiteral.class::isInstance) ->
 				List.of(Operand.choice(node.toStringAST(), children.stream().skip(1).map(Literals::valueOf).toList()));
 			case Ternary _ -> List.of(Operand.of(node.toStringAST(),
-					new Branches(children.getFirst().toStringAST(), of(children.get(1)), of(children.get(2)))));
-			case Elvis _ -> List.of(ofDefault(node, ofAll(children)));
+					new Branches(of(children.get(1)), of(children.get(2)))));
 			case ConstructorReference _ when createsBuilder(node) -> ofAll(children.subList(1, children.size()));
 			default -> List.of(Operand.of(node.toStringAST(), this.check.typeOf(node)));
 		};
@@ -64,14 +63,6 @@ public record Operands(ExpressionCheck check) {
 
 	private List<Operand> ofAll(List<SpelNode> nodes) {
 		return nodes.stream().flatMap((node) -> of(node).stream()).toList();
-	}
-
-	// A number with a default is not free text.
-	private Operand ofDefault(SpelNode node, List<Operand> alternatives) {
-		Operand whole = Operand.of(node.toStringAST(), this.check.typeOf(node));
-		return (alternatives.size() > 2 || alternatives.stream().anyMatch(Operand::isFreeText)) ? whole
-				: Operand.of(whole.source(), whole.form(),
-						alternatives.getFirst().pattern() + "|" + alternatives.getLast().pattern());
 	}
 
 	private List<Operand> ofPath(List<SpelNode> steps) {

@@ -19,17 +19,18 @@ import org.springframework.expression.spel.ast.OpPlus;
 import org.springframework.expression.spel.ast.StringLiteral;
 
 /**
- * Rejects a call if a value contains a separator of its concatenation, so that other
- * values would produce the same text.
+ * Rejects a call whose values contain a separator, if other values have recently produced
+ * the same text. A separator alone is no reason, because the values of most applications
+ * have a fixed format, such as {@code ORD-1}.
  */
 final class SeparatedValues {
 
-	private static final String DUPLICATE = " With keepFor, the call would be a duplicate of a call with other values. ";
+	private static final String DUPLICATE = " With keepFor, the call would be a duplicate of that call. ";
 
 	private final Map<String, Concatenation> concatenations = new HashMap<>();
 
-	// The separators of the operands that may be lists.
-	private final Map<String, String> lists = new HashMap<>();
+	// The operands that may be lists.
+	private final Map<String, JoinedList> lists = new HashMap<>();
 
 	private final LockExpression part;
 
@@ -47,11 +48,11 @@ final class SeparatedValues {
 
 	private void collectLists(SpelNode node) {
 		if (node instanceof OpPlus) {
-			KeyConcatenation.children(node).forEach((operand) -> this.lists.put(operand.toStringAST(), ","));
+			KeyConcatenation.children(node).forEach((operand) -> this.lists.put(operand.toStringAST(), new JoinedList(",", new RecentTexts())));
 		}
 		else if (node instanceof MethodReference call && call.getName().equals("join") && call.getChildCount() == 2
 				&& call.getChild(0) instanceof StringLiteral separator) {
-			this.lists.put(call.getChild(1).toStringAST(), Literals.valueOf(separator));
+			this.lists.put(call.getChild(1).toStringAST(), new JoinedList(Literals.valueOf(separator), new RecentTexts()));
 		}
 	}
 
@@ -62,13 +63,11 @@ final class SeparatedValues {
 	private void collect(SpelNode node, Set<Operand> covered) {
 		Set<Operand> inner = covered;
 		for (List<Operand> operands : candidates(node).map(this.part::operandsOf).toList()) {
-			Set<Operand> own = Layout.all(operands)
-				.stream()
-				.flatMap((layout) -> layout.operands().stream())
-				.collect(Collectors.toSet());
-			Separators separators = new Separators(operands, this.site.beans());
-			if (separators.joinsSeveralValues() && !covered.containsAll(own)) {
-				this.concatenations.put(node.toStringAST(), new Concatenation(separators, remedy(node, operands)));
+			Set<Operand> own = Set.copyOf(operands);
+			boolean joinsValues = operands.stream().filter((operand) -> !operand.isLiteral()).count() > 1;
+			if (joinsValues && !covered.containsAll(own)) {
+				this.concatenations.put(node.toStringAST(),
+						new Concatenation(operands, remedy(node, operands), new RecentTexts()));
 				inner = own;
 				break;
 			}
@@ -107,27 +106,39 @@ final class SeparatedValues {
 	void check(String source, Map<String, @Nullable Object> values) {
 		checkList(source, values.get(source));
 		Concatenation concatenation = this.concatenations.get(source);
-		String ambiguous = (concatenation != null) ? concatenation.separators().findAmbiguous(values) : null;
-		if (concatenation != null && ambiguous != null) {
+		if (concatenation != null && concatenation.recent()
+			.collides(concatenation.operands().stream().map((operand) -> text(operand, values)).toList(), "")) {
 			this.site.confirmation()
-				.requireForCall(
-						() -> "The key does not show where " + ambiguous + " begins or ends, as with 'a:b' and 'c'"
-								+ " or 'a' and 'b:c' around the separator ':'." + DUPLICATE + concatenation.remedy());
+				.requireForCall(() -> "Other values have produced the same text in an earlier call, as 'a:b' and 'c'"
+						+ " do with 'a' and 'b:c' around the separator ':'." + DUPLICATE + concatenation.remedy());
 		}
+	}
+
+	private String text(Operand operand, Map<String, @Nullable Object> values) {
+		if (operand.isLiteral()) {
+			return operand.choices().getFirst();
+		}
+		Object value = values.get(operand.source());
+		Object converted = (value != null) ? this.site.beans().convert(value) : null;
+		return (converted instanceof Enum<?> constant) ? constant.name() : String.valueOf(converted);
 	}
 
 	private void checkList(String source, @Nullable Object value) {
-		String separator = this.lists.get(source);
-		Collection<?> elements = (separator != null) ? UnstableText.elements(value) : null;
-		if (separator != null && elements != null && elements.stream().anyMatch(CharSequence.class::isInstance)
-				&& !Separators.restores(elements.stream().map(String::valueOf).toList(), separator)) {
+		JoinedList list = this.lists.get(source);
+		Collection<?> elements = (list != null) ? UnstableText.elements(value) : null;
+		if (list != null && elements != null && elements.stream().anyMatch(CharSequence.class::isInstance)
+				&& list.recent().collides(elements.stream().map(String::valueOf).toList(), list.separator())) {
 			this.site.confirmation()
-				.requireForCall(() -> "The separator '" + separator + "' does not show where the elements of " + source
-						+ " end." + DUPLICATE + "Use " + source + " itself as a separate part of the key.");
+				.requireForCall(() -> "Other elements of " + source + " have produced the same text in an earlier call,"
+						+ " because they contain the separator '" + list.separator() + "'." + DUPLICATE + "Use " + source
+						+ " itself as a separate part of the key.");
 		}
 	}
 
-	private record Concatenation(Separators separators, String remedy) {
+	private record Concatenation(List<Operand> operands, String remedy, RecentTexts recent) {
+	}
+
+	private record JoinedList(String separator, RecentTexts recent) {
 	}
 
 }
