@@ -127,6 +127,11 @@ class KeptKeyValuesTests {
 	}
 
 	@Test
+	void methodOfABeanIsNoConcatenation() {
+		assertThat(key(kept("texts", "@keys.concat(#a, #b)"), "a", "b").parts()).containsExactly("a:b");
+	}
+
+	@Test
 	void keyWithTenOptionalValuesIsAccepted() {
 		String key = IntStream.range(0, 10)
 			.mapToObj((i) -> " + (#b == null ? '' : ':%d=' + #b)".formatted(i))

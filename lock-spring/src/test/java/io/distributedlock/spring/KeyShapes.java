@@ -125,6 +125,10 @@ public final class KeyShapes {
 			return "k" + value;
 		}
 
+		public String concat(String first, String second) {
+			return first + ":" + second;
+		}
+
 		public String getTenant() {
 			return "acme";
 		}

@@ -72,7 +72,7 @@ public record Operand(String source, Form form, List<String> choices, @Nullable 
 	public static List<String> asParts(List<Operand> concatenation) {
 		return concatenation.stream()
 			.map(Operand::source)
-			.filter((source) -> !source.matches("'[\\p{Punct}\\s]*'|@\\w+"))
+			.filter((source) -> !source.matches("'[\\p{Punct}\\s]*'"))
 			.map((source) -> (!source.startsWith("'") && source.contains("''")) ? "':' + " + source : source)
 			.toList();
 	}

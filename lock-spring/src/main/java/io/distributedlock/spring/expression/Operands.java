@@ -11,6 +11,7 @@ import io.distributedlock.spring.expression.Operand.Branches;
 import io.distributedlock.spring.expression.Operand.Form;
 
 import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.BeanReference;
 import org.springframework.expression.spel.ast.CompoundExpression;
 import org.springframework.expression.spel.ast.ConstructorReference;
 import org.springframework.expression.spel.ast.Elvis;
@@ -75,6 +76,10 @@ public record Operands(ExpressionCheck check) {
 		if (steps.size() == 2 && last instanceof MethodReference call
 				&& (steps.getFirst() instanceof TypeReference || call.getName().equals("formatted"))) {
 			return ofPrinter(steps.getFirst(), call).orElse(List.of(whole));
+		}
+		// A method of a bean is not that of a String, whatever its name is.
+		if (steps.size() == 2 && steps.getFirst() instanceof BeanReference) {
+			return List.of(whole);
 		}
 		List<Operand> receiver = ofPath(steps.subList(0, steps.size() - 1));
 		if (receiver.size() == 1 && receiver.getFirst().form() != Form.TEXT && keepsForm(last, receiver.getFirst())) {
