@@ -66,8 +66,8 @@ class KeptKeyValuesTests {
 	void remedyForASeparatorInLockAllWorks(String keys) {
 		LockOperation operation = parse("texts", Map.of("name", "n", "lockAll", keys, "keepFor", "1m"));
 		key(operation, "a", "b:c");
-		String list = rejection(operation, "a:b", "c")
-			.replaceAll(".*Replace the concatenation with (.*?})\\. .*", "$1");
+		String list = rejection(operation, "a:b", "c").replaceAll(".*Replace the concatenation with (.*?})\\. .*",
+				"$1");
 		LockOperation corrected = parse("texts",
 				Map.of("name", "n", "lockAll", keys.replaceAll("#\\w+ \\+ ':' \\+ #b", list), "keepFor", "1m"));
 		assertThat(corrected.requests(null, new Object[] { "a:b", "c" })).hasSize(1);
@@ -100,7 +100,8 @@ class KeptKeyValuesTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "(#a + ':' + (#b ?: 'eu')).toLowerCase()", "#a.toLowerCase() + ':' + (#b == null ? 'eu' : #b)" })
+	@ValueSource(strings = { "(#a + ':' + (#b ?: 'eu')).toLowerCase()",
+			"#a.toLowerCase() + ':' + (#b == null ? 'eu' : #b)" })
 	void valuesThatTheKeyTreatsAsEqualAreAccepted(String key) {
 		LockOperation operation = kept("texts", key);
 		assertThat(key(operation, "A", null)).isEqualTo(key(operation, "a", "eu"));

@@ -155,11 +155,12 @@ public final class KeptKey {
 	// Other arguments that are no values, such as a Principal, only describe the caller.
 	private boolean isWholeRequest(String source, @Nullable Object[] arguments) {
 		Integer index = argument(source);
-		return index != null && hasValue(arguments[index]) && IntStream.range(0, arguments.length)
-			.filter((other) -> other != index)
-			.mapToObj((other) -> this.site.method().getParameterTypes()[other])
-			.allMatch((type) -> type.isInterface() && !type.getName().startsWith("java.util.")
-					&& !KeyText.isScalar(type));
+		return index != null && hasValue(arguments[index])
+				&& IntStream.range(0, arguments.length)
+					.filter((other) -> other != index)
+					.mapToObj((other) -> this.site.method().getParameterTypes()[other])
+					.allMatch((type) -> type.isInterface() && !type.getName().startsWith("java.util.")
+							&& !KeyText.isScalar(type));
 	}
 
 	private boolean hasValue(@Nullable Object argument) {

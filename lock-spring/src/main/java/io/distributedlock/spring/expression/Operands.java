@@ -51,8 +51,8 @@ public record Operands(ExpressionCheck check) {
 			case Operator _ -> List.of(Operand.of(node.toStringAST(), Form.NUMBER));
 			case Ternary _ when children.stream().skip(1).allMatch(StringLiteral.class::isInstance) ->
 				List.of(Operand.choice(node.toStringAST(), children.stream().skip(1).map(Literals::valueOf).toList()));
-			case Ternary _ -> List.of(Operand.of(node.toStringAST(),
-					new Branches(of(children.get(1)), of(children.get(2)))));
+			case Ternary _ ->
+				List.of(Operand.of(node.toStringAST(), new Branches(of(children.get(1)), of(children.get(2)))));
 			case ConstructorReference _ when createsBuilder(node) -> ofAll(children.subList(1, children.size()));
 			default -> List.of(Operand.of(node.toStringAST(), this.check.typeOf(node)));
 		};

@@ -22,7 +22,8 @@ final class RecentTexts {
 	 * Adds a text, and returns whether other pieces have produced it before.
 	 */
 	boolean collides(List<String> pieces, String separator) {
-		return collides(digest(String.join(separator, pieces)), pieces.stream().map(String::length).toList().hashCode());
+		return collides(digest(String.join(separator, pieces)),
+				pieces.stream().map(String::length).toList().hashCode());
 	}
 
 	private synchronized boolean collides(ByteBuffer text, int split) {

@@ -48,11 +48,13 @@ final class SeparatedValues {
 
 	private void collectLists(SpelNode node) {
 		if (node instanceof OpPlus) {
-			KeyConcatenation.children(node).forEach((operand) -> this.lists.put(operand.toStringAST(), new JoinedList(",", new RecentTexts())));
+			KeyConcatenation.children(node)
+				.forEach((operand) -> this.lists.put(operand.toStringAST(), new JoinedList(",", new RecentTexts())));
 		}
 		else if (node instanceof MethodReference call && call.getName().equals("join") && call.getChildCount() == 2
 				&& call.getChild(0) instanceof StringLiteral separator) {
-			this.lists.put(call.getChild(1).toStringAST(), new JoinedList(Literals.valueOf(separator), new RecentTexts()));
+			this.lists.put(call.getChild(1).toStringAST(),
+					new JoinedList(Literals.valueOf(separator), new RecentTexts()));
 		}
 	}
 
@@ -130,8 +132,8 @@ final class SeparatedValues {
 				&& list.recent().collides(elements.stream().map(String::valueOf).toList(), list.separator())) {
 			this.site.confirmation()
 				.requireForCall(() -> "Other elements of " + source + " have produced the same text in an earlier call,"
-						+ " because they contain the separator '" + list.separator() + "'." + DUPLICATE + "Use " + source
-						+ " itself as a separate part of the key.");
+						+ " because they contain the separator '" + list.separator() + "'." + DUPLICATE + "Use "
+						+ source + " itself as a separate part of the key.");
 		}
 	}
 

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 /**
  * Commands for a lock that another instance holds (rules D35 and D37).
@@ -104,6 +105,21 @@ class PostgresContentionTests {
 		StoreFixture.get(this.holder.store
 			.releaseAndEnqueue(new ReleaseCommand(this.key, this.held, Duration.ZERO, StoreFixture.TIMEOUT), next));
 		assertThat(this.holder.store.extraEntryNanos(next.attempt())).isEqualTo(extra);
+	}
+
+	@Test
+	void releaseThatKeepsTheKeyNotifiesTheFirstWaiter() {
+		AttemptId waiting = AttemptId.random();
+		this.holder.acquire(this.key, this.held);
+		try (StoreFixture listening = new StoreFixture(
+				StoreFixture.builder(pool).queueEntryTtl(StoreFixture.TTL).build())) {
+			listening.enqueue(this.key, waiting);
+			ReleaseCommand keep = new ReleaseCommand(this.key, this.held, StoreFixture.TTL, StoreFixture.TIMEOUT);
+			assertThat(StoreFixture.get(this.holder.store.release(keep))).isEqualTo(new ReleaseReply.Released(false));
+			await().until(() -> listening.reserved.contains(waiting));
+			assertThat(StoreFixture.get(listening.store.acquireOrEnqueue(repeated(waiting))))
+				.matches((reply) -> reply instanceof Refused refused && refused.kept());
+		}
 	}
 
 	@Test

@@ -4,9 +4,8 @@ import java.time.Duration;
 
 /**
  * Decides when an instance polls, from its position in a queue and the speed of that
- * queue (rule D19). A slow database moves its queues slowly, and therefore receives fewer
- * queries. A wrong estimate only delays a claim. Used by the polling thread alone, with
- * times in nanoseconds.
+ * queue (rule D19). A wrong estimate only delays a claim. Used by the polling thread
+ * alone, with times in nanoseconds.
  */
 final class QueuePace {
 
@@ -23,8 +22,6 @@ final class QueuePace {
 	private static final long USUAL_STEP = 15_000_000;
 
 	private static final long SHORTEST_STEP = 5_000_000;
-
-	private static final long LONGEST_STEP = 50_000_000;
 
 	/**
 	 * The pause is at least this fraction of the time for which a queue has not moved.
@@ -53,13 +50,10 @@ final class QueuePace {
 
 	/** Records the position that a query has found. */
 	void observe(int position, long askedAt) {
-		if (position > this.ahead || this.ahead == UNKNOWN) {
-			// The queue of an earlier wait may have been slow for reasons that are gone.
-			this.step = Math.min(this.step, USUAL_STEP);
-		}
-		else if (position < this.ahead) {
+		if (hasAdvancedTo(position) && this.ahead != UNKNOWN) {
+			// A longer step would sleep through a fast queue after one long hold.
 			long each = (askedAt - this.aheadSince) / (this.ahead - position);
-			this.step = Math.clamp(mostOf(each), SHORTEST_STEP, LONGEST_STEP);
+			this.step = Math.clamp(mostOf(each), SHORTEST_STEP, USUAL_STEP);
 		}
 		if (position != this.ahead) {
 			this.ahead = position;

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 import io.distributedlock.store.jdbc.database.Dialect;
@@ -379,13 +380,16 @@ public final class LockTables {
 	 * Finds the reservations for an instance among keys, of the lock or of a share.
 	 * @param ahead receives, for each entry of the instance in the waiter table and its
 	 * first entry for each fair lock, the number of entries before it
+	 * @param nextAfterKeptKey receives each entry that is among the first for a kept key
 	 */
 	public Set<Reservation> reservations(Connection connection, String instance, List<String> keys, PollScope scope,
-			IntConsumer ahead) throws SQLException {
+			IntConsumer ahead, Consumer<Reservation> nextAfterKeptKey) throws SQLException {
 		String hint = " " + this.dialect.sql().pollHint();
-		String own = hint + " WHERE lock_key IN " + this.names.placeholders(keys) + " AND instance = ?";
+		String awaited = hint + " WHERE lock_key IN " + this.names.placeholders(keys);
+		String own = awaited + " AND instance = ?";
 		List<String> parts = new ArrayList<>();
-		parts.add("SELECT lock_key, attempt, -1 FROM " + this.names.locks() + own + " AND lock_state = 'R'");
+		parts.add("SELECT lock_key, attempt, -1 FROM " + this.names.locks() + awaited
+				+ " AND (instance = ? AND lock_state = 'R' OR lock_state = 'C')");
 		if (scope != PollScope.EXCLUSIVE) {
 			parts.add("SELECT lock_key, attempt, -1 FROM " + this.names.claims() + own + " AND claim_state = 'R'");
 		}
@@ -400,7 +404,6 @@ public final class LockTables {
 					+ " FROM (SELECT lock_key, MIN(since) AS since FROM " + this.names.claims() + own
 					+ " AND claim_kind = 'F' GROUP BY lock_key) f");
 		}
-		Set<Reservation> found = new HashSet<>();
 		try (PreparedStatement statement = query(connection, String.join(" UNION ALL ", parts))) {
 			int next = 1;
 			for (int part = 0; part < parts.size(); part++) {
@@ -408,17 +411,9 @@ public final class LockTables {
 				statement.setString(next++, instance);
 			}
 			try (ResultSet result = statement.executeQuery()) {
-				while (result.next()) {
-					if (result.getInt(3) < 0) {
-						found.add(new Reservation(result.getString(1), result.getString(2)));
-					}
-					else {
-						ahead.accept(result.getInt(3));
-					}
-				}
+				return PollRows.read(result, ahead, nextAfterKeptKey);
 			}
 		}
-		return found;
 	}
 
 	static void bind(PreparedStatement statement, List<String> keys) throws SQLException {

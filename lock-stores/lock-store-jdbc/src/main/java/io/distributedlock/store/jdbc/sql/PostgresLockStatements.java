@@ -98,10 +98,9 @@ public final class PostgresLockStatements implements LockStatements {
 		statements.put(Kind.ACQUIRE, DURABLE + acquire(table, many, many ? MANY : ONE, ""));
 		statements.put(Kind.RELEASE, SOON + update(table, many, " AND l.waited = 0",
 				"lock_state = 'F', attempt = NULL, instance = NULL, first_token = 0, expires_at = " + NOW));
-		statements.put(Kind.KEEP,
-				DURABLE + update(table, many, "",
-						"lock_state = 'C', attempt = NULL, instance = NULL, first_token = 0, expires_at = " + NOW
-								+ " + i.ttl"));
+		String kept = "lock_state = 'C', attempt = NULL, instance = NULL, first_token = 0, expires_at = " + NOW
+				+ " + i.ttl";
+		statements.put(Kind.KEEP, DURABLE + update(table, many, " AND l.waited = 0", kept));
 		statements.put(Kind.RENEW, DURABLE + update(table, many, "", expiry));
 		statements.put(Kind.EXTEND, DURABLE + update(table, many, " AND l.waited = 0",
 				"last_token = GREATEST(l.last_token + 1, " + NOW + ") + i.c - 1, " + expiry));

@@ -20,7 +20,7 @@ class QueuePaceTests {
 	private long now;
 
 	@ParameterizedTest
-	@CsvSource({ "20, 20, 4", "200, 20, 10", "20, 100, 7", "200, 100, 33" })
+	@CsvSource({ "20, 20, 4", "200, 20, 10", "20, 100, 12", "200, 100, 39" })
 	void distantInstancePollsRarelyAndDoesNotMissItsTurn(int ahead, int millisPerInstance, int mostPolls) {
 		int polls = 0;
 		int position = ahead;
@@ -57,9 +57,9 @@ class QueuePaceTests {
 	}
 
 	@Test
-	void nextWaitRemembersAFastQueueButNotASlowOne() {
+	void paceFollowsAFastQueueButNotOneLongHold() {
 		long usual = poll(20);
-		assertThat(poll(19)).isGreaterThan(usual);
+		assertThat(poll(19)).isEqualTo(usual - 15 * MILLISECOND);
 		assertThat(poll(20)).isEqualTo(usual);
 		this.now -= usual - MILLISECOND;
 		poll(1);

@@ -86,15 +86,15 @@ class DialectTests {
 			assertThat(row.read().wasWaited()).isTrue();
 			tables.claims().readQueues(connection, Map.of("b", row), keys);
 			List<Integer> ahead = new ArrayList<>();
-			assertThat(tables.reservations(connection, "jvm-1", List.of("b"), PollScope.EXCLUSIVE, ahead::add))
-				.isEmpty();
+			assertThat(tables.reservations(connection, "jvm-1", List.of("b"), PollScope.EXCLUSIVE, ahead::add, (_) -> {
+			})).isEmpty();
 			row.begin(5000, RULES);
 			new ExclusiveCommands(row).release("attempt-1000", Duration.ZERO);
 			assertThat(row.signals()).singleElement().extracting(Signal::attempt).isEqualTo("attempt-2000");
 			row.end();
 			tables.write(connection, List.of(row), 0);
-			assertThat(tables.reservations(connection, "jvm-1", keys, PollScope.FAIR, ahead::add))
-				.containsExactly(new Reservation("b", "attempt-2000"));
+			assertThat(tables.reservations(connection, "jvm-1", keys, PollScope.FAIR, ahead::add, (_) -> {
+			})).containsExactly(new Reservation("b", "attempt-2000"));
 			assertThat(ahead).containsExactly(0);
 			assertThat(tables.readWord(connection, "jvm-1")).isEmpty();
 			assertThat(OldRows.waiters(tables).find(connection, "", 0, 10)).isEmpty();

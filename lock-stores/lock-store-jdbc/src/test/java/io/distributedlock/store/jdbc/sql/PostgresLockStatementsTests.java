@@ -130,7 +130,7 @@ class PostgresLockStatementsTests {
 	void aLockWithWaitersIsOnlyRenewed(int locks) throws SQLException {
 		run(Kind.ACQUIRE, locks, "a");
 		update("waited = 1");
-		assertNoEffect(locks, "a", Kind.RELEASE, Kind.EXTEND);
+		assertNoEffect(locks, "a", Kind.RELEASE, Kind.KEEP, Kind.EXTEND);
 		assertThat(run(Kind.RENEW, locks, "a")).hasSize(locks);
 		update("expires_at = 1");
 		assertNoEffect(locks, "b", Kind.ACQUIRE);
@@ -138,7 +138,7 @@ class PostgresLockStatementsTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 1, 3 })
-	void claimAndKeptKeyLeaveTheQueueAnnounced(int locks) throws SQLException {
+	void claimLeavesTheQueueAnnouncedAndAKeptKeyRejectsOthers(int locks) throws SQLException {
 		run(Kind.ACQUIRE, locks, "a");
 		update("lock_state = 'R', waited = 2, expires_at = 1");
 		assertNoEffect(locks, "a", Kind.ACQUIRE);
@@ -146,10 +146,12 @@ class PostgresLockStatementsTests {
 		assertThat(run(Kind.ACQUIRE, locks, "a")).containsExactlyInAnyOrderElementsOf(tokens("first_token"));
 		assertThat(run(Kind.ACQUIRE, locks, "b")).hasSize(this.rejectable ? locks : 0)
 			.allMatch((done) -> "jvm".equals(done.rejection().holder()));
+		assertThat(rows("waited")).containsOnly("2");
+		update("waited = 0");
 		long before = now();
 		assertThat(run(Kind.KEEP, locks, "a")).hasSize(locks);
 		assertThat(rows("lock_state, attempt, instance, first_token, waited, expires_at >= " + (before + TTL)))
-			.containsOnly("C 0 2 t");
+			.containsOnly("C 0 0 t");
 		assertThat(run(Kind.ACQUIRE, locks, "a")).hasSize(this.rejectable ? locks : 0)
 			.allMatch((done) -> done.rejection().kept());
 	}

@@ -283,6 +283,24 @@ class ConditionalWriteTests {
 	}
 
 	@Test
+	void waiterThatHasMovedToTheHeadLearnsOfAKeptKey() {
+		holdElsewhere();
+		for (int i = 1; i <= 5; i++) {
+			execute("INSERT INTO distributed_lock_waiter (lock_key, instance, attempt, since, expires_at) VALUES ('"
+					+ KEY.id() + "', 'ahead-" + i + "', 'attempt', " + i + ", " + Long.MAX_VALUE + ")");
+		}
+		execute("UPDATE distributed_lock SET waited = 1");
+		this.tested.enqueue(KEY, this.own);
+		assertThat(this.tested.store.extraEntryNanos(this.own)).isPositive();
+		execute("DELETE FROM distributed_lock_waiter WHERE instance <> 'tested'");
+		Commands.get(this.other.store.release(new ReleaseCommand(KEY, this.second, Commands.TTL, Commands.TIMEOUT)));
+		this.tested.awaitReservation();
+		assertThat(this.tested.enqueue(KEY, this.own))
+			.matches((reply) -> reply instanceof Refused refused && refused.kept());
+		assertThat(this.tested.store.extraEntryNanos(this.own)).isZero();
+	}
+
+	@Test
 	void handoverAfterATimeSliceNeedsNoFurtherSnapshot() {
 		// A pause of the test can outlast the snapshot, so a few attempts are allowed.
 		await().until(() -> {

@@ -210,7 +210,8 @@ class SharedTransactionTests {
 			}
 			List<Integer> positions = new ArrayList<>();
 			new LockTables(Dialect.MYSQL, new TableNames(TableNames.DEFAULT), false).reservations(connection, "own",
-					List.of("a", "b"), PollScope.FAIR, positions::add);
+					List.of("a", "b"), PollScope.FAIR, positions::add, (_) -> {
+					});
 			assertThat(positions).containsExactly(reported);
 		}
 	}
