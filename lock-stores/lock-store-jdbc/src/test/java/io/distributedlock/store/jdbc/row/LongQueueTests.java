@@ -12,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 /** Tests the ttl of queue entries in virtual time (rule D42). */
 class LongQueueTests {
@@ -86,6 +87,18 @@ class LongQueueTests {
 				(refused) -> assertThat(refused.freeIn()).isEqualTo(SimulatedTable.RESERVATION));
 		this.table.advance(SimulatedTable.RESERVATION);
 		assertThat(request("survivor")).isInstanceOf(AcquireReply.Granted.class);
+	}
+
+	@Test
+	void releaseThatKeepsTheKeySignalsOnlyTheFirstLiveWaiter() {
+		request("crashed");
+		this.table.advance(SimulatedTable.ENTRY_TTL.dividedBy(2));
+		enqueue(2);
+		this.table.advance(SimulatedTable.ENTRY_TTL.dividedBy(2));
+		this.table.signals.clear();
+		this.table.run("holder", (row) -> new ExclusiveCommands(row).release("holder", TTL));
+		assertThat(this.table.signals).extracting(Signal::kind, Signal::instance)
+			.containsExactly(tuple(Signal.RESERVED, "instance-0"));
 	}
 
 	private void enqueue(int instances) {

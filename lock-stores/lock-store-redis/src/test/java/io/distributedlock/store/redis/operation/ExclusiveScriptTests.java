@@ -41,6 +41,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 /**
  * Rules R3 to R7 and R14 for each form of a command. The scripts have separate code for
@@ -190,6 +191,21 @@ class ExclusiveScriptTests {
 		long mark = setMarkAhead();
 		assertThat(form.send(this.holder)).isEqualTo(new Granted(mark + 1, 1));
 		assertThat(mark()).isEqualTo(mark + 1);
+	}
+
+	@Test
+	@Order(LAST)
+	void onlyTheReleaseOfADetachedLockNotifiesItsWriter() {
+		one.acquire(KEY, this.other);
+		// With a waiter, an ordinary release takes the same path through the script.
+		StoreFixture.get(two.store().acquireOrEnqueue(StoreFixture.command(KEY, this.holder, 1, false)));
+		one.release(KEY, this.other);
+		assertThat(one.acquire(KEY, this.holder)).isInstanceOf(Granted.class);
+		assertThat(StoreFixture
+			.get(two.store().releaseDetached(new ReleaseCommand(KEY, this.holder, Duration.ZERO, TIMEOUT))))
+			.isEqualTo(new ReleaseReply.Released(false));
+		await().pollInterval(Duration.ofMillis(5)).atMost(TIMEOUT).until(() -> one.revoked().contains(this.holder));
+		assertThat(one.revoked()).doesNotContain(this.other);
 	}
 
 	@Test
