@@ -1,5 +1,7 @@
 package io.distributedlock.spring.audit;
 
+import java.lang.classfile.AttributedElement;
+import java.lang.classfile.Attributes;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.Opcode;
 import java.lang.classfile.instruction.FieldInstruction;
@@ -18,6 +20,8 @@ import java.util.stream.Stream;
 
 import io.distributedlock.spring.audit.ClassFiles.Body;
 
+import org.springframework.scheduling.annotation.Async;
+
 /**
  * Finds the calls of a method whose exceptions can leave it. A lambda, a method reference
  * or an anonymous class counts as a part of the call that receives it.
@@ -25,8 +29,11 @@ import io.distributedlock.spring.audit.ClassFiles.Body;
 final class UncaughtCalls {
 
 	private static final Pattern ASYNCHRONOUS = Pattern
-		.compile("java/lang/Thread(\\$.*)?|java/util/Timer|.*/TaskScheduler"
+		.compile("java/lang/Thread(\\$.*)?|java/util/Timer|.*/TaskScheduler|kotlin/concurrent/ThreadsKt"
 				+ "|java/util/concurrent/\\w*(Executor|Service|Pool|CompletableFuture|CompletionStage)");
+
+	private static final Pattern ENQUEUES = Pattern
+		.compile("java/util/concurrent/\\w*(Queue|Deque)\\.(add|offer|put)\\w*");
 
 	private static final Pattern AWAITS = Pattern.compile("java/util/concurrent/\\w*(Future|Task)\\.(get|join)");
 
@@ -80,7 +87,12 @@ final class UncaughtCalls {
 	private boolean callbackCanThrow(int created, Set<String> types) {
 		return usesOf(types, created + 1).findFirst()
 			.map((use) -> isGuarded(use.call(), types) ? isAwaited(use) : canThrow(use))
-			.orElseGet(() -> this.paths.leaves(created, this.exception));
+			.orElseGet(() -> !isEnqueued(created) && this.paths.leaves(created, this.exception));
+	}
+
+	private boolean isEnqueued(int created) {
+		return this.code.get(created + 1) instanceof InvokeInstruction call
+				&& ENQUEUES.matcher(call.owner().asInternalName() + "." + call.name()).matches();
 	}
 
 	private Stream<Use> usesOf(Set<String> types, int start) {
@@ -99,9 +111,19 @@ final class UncaughtCalls {
 		if (body == null) {
 			return false;
 		}
+		if (isAsync(body.method()) || isAsync(body.file())) {
+			return true;
+		}
 		UncaughtCalls receiver = new UncaughtCalls(body, this.exception, this.files);
 		List<Use> uses = receiver.usesOf(types, 0).toList();
 		return !uses.isEmpty() && uses.stream().noneMatch(receiver::canThrow);
+	}
+
+	private static boolean isAsync(AttributedElement element) {
+		return element.findAttribute(Attributes.runtimeVisibleAnnotations())
+			.stream()
+			.flatMap((attribute) -> attribute.annotations().stream())
+			.anyMatch((annotation) -> annotation.className().equalsString(Async.class.descriptorString()));
 	}
 
 	private boolean canThrow(Use use) {

@@ -6,9 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Timer;
 import java.util.TimerTask;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -138,6 +140,11 @@ class KafkaCallPathTests {
 		@Async
 		public void payLater(String id, Payments proxy) {
 			proxy.pay(id);
+		}
+
+		@Async
+		public void runLater(Runnable task) {
+			task.run();
 		}
 
 	}
@@ -349,6 +356,18 @@ class KafkaCallPathTests {
 			CompletableFuture.completedFuture(id).thenAcceptAsync(this.payments::pay, ForkJoinPool.commonPool());
 			this.payments.payLater(id, this.payments);
 			this.kafka.send("started", id).join();
+		}
+
+		@KafkaListener(topics = "t")
+		void inAnAsyncMethod(String id) {
+			this.payments.runLater(() -> this.payments.pay(id));
+		}
+
+		@KafkaListener(topics = "t")
+		void inAQueue(String id) {
+			BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+			tasks.add(() -> this.payments.pay(id));
+			log(tasks);
 		}
 
 		@KafkaListener(topics = "t")
