@@ -57,7 +57,7 @@ class FailedQueryTests {
 	void pollThatKeepsFailingCausesOneWarning() {
 		try (Commands holder = commands(this.pool);
 				Commands waiter = commands(
-						failing("lock_state = 'R' UNION", 50, new SQLException("Rejected", "42000")))) {
+						failing("lock_state = 'C') UNION", 50, new SQLException("Rejected", "42000")))) {
 			holder.acquire(KEY, AttemptId.random());
 			AttemptId attempt = AttemptId.random();
 			await().atMost(Commands.TTL).until(() -> {
@@ -71,7 +71,7 @@ class FailedQueryTests {
 	@Test
 	void singleFailedPollCausesNoWarning() {
 		try (Commands holder = commands(this.pool);
-				Commands waiter = commands(failing("lock_state = 'R' UNION", 1, new SQLException("Lost", "08S01")))) {
+				Commands waiter = commands(failing("lock_state = 'C') UNION", 1, new SQLException("Lost", "08S01")))) {
 			holder.acquire(KEY, AttemptId.random());
 			waiter.enqueue(KEY, AttemptId.random());
 			await().until(() -> this.failures.get() > 1);
