@@ -3,6 +3,7 @@ package io.distributedlock.spring.audit;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.Label;
 import java.lang.classfile.Opcode;
+import java.lang.classfile.constantpool.ClassEntry;
 import java.lang.classfile.instruction.BranchInstruction;
 import java.lang.classfile.instruction.ExceptionCatch;
 import java.lang.classfile.instruction.InvokeInstruction;
@@ -13,6 +14,7 @@ import java.lang.classfile.instruction.StoreInstruction;
 import java.lang.classfile.instruction.SwitchCase;
 import java.lang.classfile.instruction.TableSwitchInstruction;
 import java.lang.classfile.instruction.ThrowInstruction;
+import java.lang.classfile.instruction.TypeCheckInstruction;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -70,7 +72,7 @@ final class ExceptionPaths {
 			.filter((clause) -> catches(clause, exception))
 			.findFirst()
 			.map((clause) -> entered.add(clause)
-					&& throwsOf(clause)
+					&& throwsOf(clause, exception)
 						.anyMatch((next) -> leaves(next,
 								(this.code.get(next - 1) instanceof InvokeInstruction) ? RuntimeException.class
 										: exception,
@@ -79,25 +81,37 @@ final class ExceptionPaths {
 	}
 
 	private static boolean catches(ExceptionCatch clause, Class<?> exception) {
-		return clause.catchType()
-			.map((caught) -> Stream.<Class<?>>iterate(exception, Objects::nonNull, Class::getSuperclass)
-				.anyMatch((type) -> caught.name().equalsString(ClassFiles.internalName(type))))
-			.orElse(true);
+		return clause.catchType().map((caught) -> isSubtype(exception, caught)).orElse(true);
+	}
+
+	private static boolean isSubtype(Class<?> exception, ClassEntry supertype) {
+		return Stream.<Class<?>>iterate(exception, Objects::nonNull, Class::getSuperclass)
+			.anyMatch((type) -> supertype.name().equalsString(ClassFiles.internalName(type)));
 	}
 
 	// The code after the statement belongs to the handler if that records the failure.
-	private Stream<Integer> throwsOf(ExceptionCatch clause) {
-		Set<Integer> following = reachableFrom(clause.handler());
+	private Stream<Integer> throwsOf(ExceptionCatch clause, Class<?> exception) {
+		Set<Integer> following = reachableFrom(indexOf(clause.handler()), exception);
 		Set<Integer> own = new HashSet<>(following);
-		own.removeAll(reachableFrom(clause.tryStart()));
-		// The first instruction of each handler stores the exception.
-		boolean records = own.stream().map(this.code::get).filter(ExceptionPaths::stores).count() > 1;
+		own.removeAll(reachableFrom(indexOf(clause.tryStart()), Throwable.class));
+		int firstSlot = slotOfException(clause);
+		boolean records = own.stream().map(this.code::get).anyMatch((element) -> storesOutside(element, firstSlot));
 		return (records ? following : own).stream().filter(this::isThrow);
 	}
 
-	private static boolean stores(CodeElement element) {
-		return element instanceof StoreInstruction || (element instanceof InvokeInstruction call
-				&& (call.owner().asInternalName() + "." + call.name()).matches("java/util/.*\\.(add|put|set)"));
+	// Each handler begins by storing its exception. Its other variables have later slots.
+	private int slotOfException(ExceptionCatch clause) {
+		return this.code.stream()
+			.skip(indexOf(clause.handler()))
+			.flatMap((element) -> (element instanceof StoreInstruction store) ? Stream.of(store.slot()) : Stream.empty())
+			.findFirst()
+			.orElse(0);
+	}
+
+	private static boolean storesOutside(CodeElement element, int firstSlot) {
+		return (element instanceof StoreInstruction store && store.slot() < firstSlot)
+				|| (element instanceof InvokeInstruction call
+						&& (call.owner().asInternalName() + "." + call.name()).matches("java/util/.*\\.(add|put|set)"));
 	}
 
 	// An exhaustive switch contains a throw that is never reached.
@@ -110,33 +124,52 @@ final class ExceptionPaths {
 						&& created.owner().name().equalsString("java/lang/MatchException"));
 	}
 
+	// A throw in one of the helper's own handlers reports another failure.
 	private boolean rethrows(InvokeInstruction call) {
-		Body helper = this.files.resolve(call.owner().asInternalName(), call.name().stringValue() + call.type());
-		return helper != null
-				&& new ExceptionPaths(helper, this.files).code.stream().anyMatch(ThrowInstruction.class::isInstance);
+		Body body = this.files.resolve(call.owner().asInternalName(), call.name().stringValue() + call.type());
+		if (body == null) {
+			return false;
+		}
+		ExceptionPaths helper = new ExceptionPaths(body, this.files);
+		return helper.reachableFrom(0, Throwable.class)
+			.stream()
+			.map(helper.code::get)
+			.anyMatch(ThrowInstruction.class::isInstance);
 	}
 
-	private Set<Integer> reachableFrom(Label start) {
+	/**
+	 * Returns the code that can follow an element, unless an instruction throws.
+	 * @param exception the known type of the exception that this code can test
+	 */
+	private Set<Integer> reachableFrom(int start, Class<?> exception) {
 		Set<Integer> reached = new HashSet<>();
-		Deque<Integer> pending = new ArrayDeque<>(List.of(indexOf(start)));
+		Deque<Integer> pending = new ArrayDeque<>(List.of(start));
 		while (!pending.isEmpty()) {
 			int index = pending.remove();
 			if (index < this.code.size() && reached.add(index)) {
-				successors(index).forEach(pending::add);
+				successors(index, exception).forEach(pending::add);
 			}
 		}
 		return reached;
 	}
 
-	private Stream<Integer> successors(int index) {
+	private Stream<Integer> successors(int index, Class<?> exception) {
 		return switch (this.code.get(index)) {
 			case ReturnInstruction _, ThrowInstruction _ -> Stream.empty();
 			case BranchInstruction jump when jump.opcode() == Opcode.GOTO -> Stream.of(indexOf(jump.target()));
+			case BranchInstruction branch when followsTrueTest(index, exception) ->
+				Stream.of((branch.opcode() == Opcode.IFEQ) ? index + 1 : indexOf(branch.target()));
 			case BranchInstruction branch -> Stream.of(index + 1, indexOf(branch.target()));
 			case TableSwitchInstruction table -> targets(table.defaultTarget(), table.cases());
 			case LookupSwitchInstruction lookup -> targets(lookup.defaultTarget(), lookup.cases());
 			default -> Stream.of(index + 1);
 		};
+	}
+
+	// Only the test for a type of this library is certain to concern the lock exception.
+	private boolean followsTrueTest(int branch, Class<?> exception) {
+		return this.code.get(branch - 1) instanceof TypeCheckInstruction test && test.opcode() == Opcode.INSTANCEOF
+				&& isSubtype(exception, test.type()) && !test.type().asInternalName().startsWith("java/");
 	}
 
 	private Stream<Integer> targets(Label otherwise, List<SwitchCase> cases) {

@@ -9,9 +9,11 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.annotation.ContextAnnotationAutowireCandidateResolver;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -36,19 +38,36 @@ final class Receivers {
 	}
 
 	/**
-	 * Returns the beans in the fields of a bean. The proxy of a lazy or scoped bean, and
-	 * a field without a value, stand for each bean of the type.
+	 * Returns the beans in the fields of a bean. The proxy of a bean that may not exist
+	 * yet, and a field without a value, stand for each bean of the type.
 	 * @param type the internal name of the type of these fields
 	 */
 	Stream<Receiver> inFields(Receiver holder, List<String> fields, String type) {
 		return fields.stream().flatMap((name) -> {
-			Object value = holder.read(name);
+			Object value = resolveLazy(holder.read(name), type);
 			Receiver known = (value != null) ? Receiver.of(value) : null;
 			return (known == null || known.target() == null) ? ofType(type)
 					: Stream.of(known)
 						.filter((_) -> AopUtils.isAopProxy(value)
 								|| this.beans.stream().anyMatch((bean) -> bean.type() == known.type()));
 		});
+	}
+
+	// If all candidates exist, Spring selects the bean of a @Lazy field and creates none.
+	private @Nullable Object resolveLazy(@Nullable Object value, String type) {
+		List<Receiver> candidates = ofType(type).toList();
+		if (value instanceof Advised proxy && candidates.size() > 1
+				&& proxy.getTargetSource().getClass().getNestHost() == ContextAnnotationAutowireCandidateResolver.class
+				&& candidates.stream().allMatch((bean) -> bean.target() != null)) {
+			try {
+				return proxy.getTargetSource().getTarget();
+			}
+			catch (Exception ex) {
+				// The dependency is ambiguous or missing, so each call would fail too.
+				return value;
+			}
+		}
+		return value;
 	}
 
 	/**

@@ -37,6 +37,13 @@ final class UncaughtCalls {
 
 	private static final Pattern AWAITS = Pattern.compile("java/util/concurrent/\\w*(Future|Task)\\.(get|join)");
 
+	private static final Pattern PIPELINE = Pattern.compile(".*/(CompletableFuture|CompletionStage|Mono|Flux);");
+
+	private static final Pattern HANDLES = Pattern
+		.compile("(exceptionally|handle)(Compose)?(Async)?|subscribe|onError(Resume|Return|Complete|Continue)");
+
+	private static final Pattern BLOCKS = Pattern.compile("get|join|block\\w*");
+
 	private final ClassFiles files;
 
 	private final ExceptionPaths paths;
@@ -127,16 +134,27 @@ final class UncaughtCalls {
 	}
 
 	private boolean canThrow(Use use) {
-		return this.files.hierarchy(use.call().owner().asInternalName())
+		boolean asynchronous = this.files.hierarchy(use.call().owner().asInternalName())
 			.stream()
-			.anyMatch(ASYNCHRONOUS.asMatchPredicate()) ? isAwaited(use)
-					: this.paths.leaves(use.index(), this.exception);
+			.anyMatch(ASYNCHRONOUS.asMatchPredicate());
+		return asynchronous ? isAwaited(use) : !isHandled(use) && this.paths.leaves(use.index(), this.exception);
+	}
+
+	// A later stage of a future or publisher receives the exception before any caller.
+	private boolean isHandled(Use use) {
+		return PIPELINE.matcher(use.call().type().stringValue()).matches() && this.code.stream()
+			.skip(use.index() + 1)
+			.flatMap((element) -> (element instanceof InvokeInstruction stage
+					&& PIPELINE.matcher(stage.owner().asSymbol().descriptorString()).matches())
+							? Stream.of(stage.name().stringValue()) : Stream.empty())
+			.takeWhile(BLOCKS.asMatchPredicate().negate())
+			.anyMatch(HANDLES.asMatchPredicate());
 	}
 
 	// A method that waits for a future receives its exception in a wrapper.
 	private boolean isAwaited(Use use) {
 		int submitted = use.index();
-		return !use.call().type().stringValue().endsWith(")V")
+		return !use.call().type().stringValue().endsWith(")V") && !isHandled(use)
 				&& !(this.code.get(submitted + 1) instanceof StackInstruction)
 				&& IntStream.range(submitted, this.code.size())
 					.anyMatch((i) -> this.code.get(i) instanceof InvokeInstruction wait

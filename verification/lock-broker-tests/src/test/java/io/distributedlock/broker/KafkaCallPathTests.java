@@ -1,6 +1,9 @@
 package io.distributedlock.broker;
 
+import java.io.IOException;
 import java.io.StringReader;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.time.DayOfWeek;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
+import reactor.core.publisher.Mono;
 
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -83,6 +87,13 @@ class KafkaCallPathTests {
 		assertAllReported(this.runner.withUserConfiguration(bean).withBean(Indirect.class), Indirect.class);
 	}
 
+	@Test
+	void qualifierOfALazyDependencySelectsItsBean() {
+		ApplicationContextRunner application = this.runner.withBean("unlocked", Unlocked.class);
+		application.withBean(LazyWithoutLock.class).run((context) -> assertThat(context).hasNotFailed());
+		assertAllReported(application.withBean(LazyWithLock.class), LazyWithLock.class);
+	}
+
 	private static void assertAllReported(ApplicationContextRunner application, Class<?> listeners) {
 		List<String> locations = Stream.of(listeners.getDeclaredMethods())
 			.filter((method) -> method.isAnnotationPresent(KafkaListener.class))
@@ -113,6 +124,15 @@ class KafkaCallPathTests {
 		}
 		catch (LockException ex) {
 			task.run();
+		}
+	}
+
+	private static void park(String id, Exception failure) {
+		try {
+			new StringWriter().append(id).append(failure.toString()).close();
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
 		}
 	}
 
@@ -158,6 +178,57 @@ class KafkaCallPathTests {
 	}
 
 	record Failing(Payments payments, LockTemplate locks) {
+
+		@KafkaListener(topics = "t")
+		void rethrowingLockExceptions(String id) {
+			try {
+				this.payments.pay(id);
+			}
+			catch (RuntimeException ex) {
+				if (ex instanceof LockException) {
+					throw ex;
+				}
+				log(ex);
+			}
+		}
+
+		@KafkaListener(topics = "t")
+		void rethrowingAllButContention(String id) {
+			try {
+				this.payments.pay(id);
+			}
+			catch (RuntimeException ex) {
+				if (!(ex instanceof LockNotAcquiredException)) {
+					throw ex;
+				}
+			}
+		}
+
+		@KafkaListener(topics = "t")
+		void throwingAfterAFlag(String id) {
+			boolean failed = false;
+			try {
+				this.payments.pay(id);
+			}
+			catch (LockException ex) {
+				failed = true;
+			}
+			if (failed) {
+				throw new IllegalStateException();
+			}
+		}
+
+		@KafkaListener(topics = "t")
+		void blocking(String id) {
+			Mono.fromRunnable(() -> this.payments.pay(id)).block();
+			Mono.just(id).subscribe();
+		}
+
+		@KafkaListener(topics = "t")
+		void joiningBeforeAnotherFutureIsHandled(String id) {
+			CompletableFuture.runAsync(() -> this.payments.pay(id)).join();
+			CompletableFuture.completedFuture(id).exceptionally(Throwable::getMessage);
+		}
 
 		@KafkaListener(topics = "t")
 		void lambda(List<String> ids) {
@@ -303,6 +374,55 @@ class KafkaCallPathTests {
 	record Handling(Payments payments, @Qualifier("unlocked") Payer unlocked, KafkaTemplate<Object, Object> kafka) {
 
 		@KafkaListener(topics = "t")
+		void validatingAfterAHandlerWithAVariable(String id) {
+			try {
+				this.payments.pay(id);
+			}
+			catch (LockException ex) {
+				String message = ex.getMessage();
+				log(message);
+			}
+			if (id.isEmpty()) {
+				throw new IllegalArgumentException();
+			}
+		}
+
+		@KafkaListener(topics = "t")
+		void parkingInAHelperThatCanFail(String id) {
+			try {
+				this.payments.pay(id);
+			}
+			catch (Exception ex) {
+				park(id, ex);
+			}
+		}
+
+		@KafkaListener(topics = "t")
+		void rethrowingOtherExceptions(String id) {
+			try {
+				this.payments.pay(id);
+			}
+			catch (RuntimeException ex) {
+				if (!(ex instanceof LockException)) {
+					throw ex;
+				}
+				log(ex);
+			}
+		}
+
+		@KafkaListener(topics = "t")
+		void joiningAHandledFuture(String id) {
+			CompletableFuture.runAsync(() -> this.payments.pay(id)).exceptionally((_) -> null).join();
+			runInBackground(() -> this.payments.pay(id)).handle((_, ex) -> ex).join();
+		}
+
+		@KafkaListener(topics = "t")
+		void inAPublisher(String id) {
+			Mono.fromRunnable(() -> this.payments.pay(id)).retry().subscribe();
+			Mono.fromRunnable(() -> this.payments.pay(id)).onErrorComplete().block();
+		}
+
+		@KafkaListener(topics = "t")
 		void aroundLambda(List<String> ids) {
 			try (StringReader _ = new StringReader("")) {
 				ids.forEach(this.payments::pay);
@@ -391,6 +511,24 @@ class KafkaCallPathTests {
 		@KafkaListener(topics = "t")
 		void otherImplementation(List<String> ids) {
 			ids.forEach(this.unlocked::pay);
+		}
+
+	}
+
+	record LazyWithoutLock(@Lazy @Qualifier("unlocked") Payer payer) {
+
+		@KafkaListener(topics = "t")
+		void pay(String id) {
+			this.payer.pay(id);
+		}
+
+	}
+
+	record LazyWithLock(@Lazy @Qualifier("payments") Payer payer) {
+
+		@KafkaListener(topics = "t")
+		void pay(String id) {
+			this.payer.pay(id);
 		}
 
 	}
