@@ -22,6 +22,8 @@ import io.distributedlock.store.redis.dispatch.Dispatcher;
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.primary.ServerReport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the records of this instance's held locks in Redis (rule R18). Four times per
@@ -33,6 +35,8 @@ import io.distributedlock.store.redis.primary.ServerReport;
  * thread uses the fields that are not thread-safe.
  */
 public final class RecordKeeper {
+
+	private static final Logger logger = LoggerFactory.getLogger(RecordKeeper.class);
 
 	private static final long PERIOD = Duration.ofMillis(250).toNanos();
 
@@ -170,8 +174,7 @@ public final class RecordKeeper {
 			this.handledChanges = changes;
 			this.queued.clear();
 			// Of the replaced primary's records, those queued last are sent first.
-			confirm(this.records.withoutHolder().keptKeys(), (record) -> true);
-			confirm(this.records.withoutHolder().detachedLocks(), (record) -> true);
+			confirmRecordsWithoutHolder();
 			confirm(this.records.all(), (record) -> true);
 			release(this.records.recentReleases(now));
 			this.deletions.primaryChanged();
@@ -195,6 +198,18 @@ public final class RecordKeeper {
 			sendQueued(now);
 		}
 		return this.nextCheck - now;
+	}
+
+	private void confirmRecordsWithoutHolder() {
+		List<HeldRecord> kept = this.records.withoutHolder().keptKeys();
+		List<HeldRecord> detached = this.records.withoutHolder().detachedLocks();
+		if (!kept.isEmpty() || !detached.isEmpty()) {
+			logger.info("This instance restores its {} kept keys and {} detached locks if Redis has lost them. If Redis"
+					+ " has also lost the release of one, it rejects callers until it expires. Release it again"
+					+ " through /actuator/locks.", kept.size(), detached.size());
+		}
+		confirm(kept, (record) -> true);
+		confirm(detached, (record) -> true);
 	}
 
 	private void checkPeriodically(long now) {

@@ -2,9 +2,14 @@ package io.distributedlock.store.redis.recovery;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.distributedlock.DetachedLock;
 import io.distributedlock.Lease;
 import io.distributedlock.LockMode;
@@ -17,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.slf4j.LoggerFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -126,6 +132,43 @@ class DeletedRecordsTests {
 		restart(instance);
 		Deployment.eventually().until(() -> !exists(instance, document(1)));
 		assertThat(reader.release()).isTrue();
+	}
+
+	@Test
+	void recordsWhoseDeletionIsUnknownReturnAndTheLoggedRemedyFreesThem() {
+		Logger logger = (Logger) LoggerFactory.getLogger(RecordKeeper.class);
+		ListAppender<ILoggingEvent> log = new ListAppender<>();
+		log.list = new CopyOnWriteArrayList<>();
+		log.start();
+		logger.setLevel(Level.INFO);
+		logger.addAppender(log);
+		try {
+			LockEngine writer = this.deployment.instance("lettuce", this.writerLink.port());
+			LockEngine other = this.deployment.instance("lettuce", this.redis.port());
+			LockRequest kept = Deployment.request("kept").withKeepFor(HOUR);
+			DetachedLock lock = writer.detachedLocks().acquire(document(1));
+			writer.execute(kept, Lease::isHeld);
+			this.writerLink.holdTraffic();
+			assertThat(other.detachedLocks().release(document(1), lock.token())).isTrue();
+			clear(other, kept);
+			other.close();
+			this.redis.kill();
+			// The notification of the release is lost with the connections.
+			this.writerLink.disconnect();
+			this.writerLink.resume();
+			this.writerLink.restore();
+			this.redis.restart();
+			Deployment.lockEventually(writer);
+			assertThat(log.list).extracting(ILoggingEvent::getFormattedMessage)
+				.anyMatch((line) -> line.contains("1 kept keys and 1 detached locks") && line.contains("/actuator/locks"));
+			assertThat(writer.forceRelease(document(1).key(), null, lock.fencingToken())).isTrue();
+			clear(writer, kept);
+			assertThat(List.of(document(1), kept)).allMatch((request) -> writer.execute(request, Lease::isHeld));
+		}
+		finally {
+			logger.detachAppender(log);
+			logger.setLevel(null);
+		}
 	}
 
 	private static LockRequest document(int id) {
