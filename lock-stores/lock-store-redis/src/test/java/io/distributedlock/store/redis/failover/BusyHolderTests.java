@@ -45,6 +45,8 @@ class BusyHolderTests {
 					.store(RedisLockStore.builder(this.redis.connections(client)).build())
 					.build();
 				Lease lease = holder.acquire(STOCK)) {
+			// An instance that has never reached Redis would begin only the short pause.
+			other.acquire(LockRequest.of("stock", "free")).close();
 			server.freeze();
 			for (int i = 0; i < CALLS; i++) {
 				store.inspect(lease.key(), Duration.ofSeconds(1)).whenComplete((lock, failure) -> {
