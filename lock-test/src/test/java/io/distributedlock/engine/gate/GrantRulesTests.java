@@ -200,6 +200,19 @@ class GrantRulesTests extends VirtualTimeFixture {
 
 	@Test
 	@Tag("E8")
+	void requestForMoreTokensThatFindsNoRecordIsALoss() throws Exception {
+		Lease first = heldByAnother(this.engine, stock());
+		this.faults.loseSignals(() -> true);
+		otherJvm("operator").forceRelease(key(), null, first.fencingToken());
+		Future<Lease> waiting = waitingThread(this.engine, stock());
+		advanceUntil(() -> this.faults.count(CommandKind.EXTEND) > 0 && !first.isHeld());
+		assertThat(this.faults.count(CommandKind.RENEW)).isZero();
+		assertThat(first.state()).isEqualTo(LeaseState.LOST);
+		assertThat(waiting.get(5, TimeUnit.SECONDS).release()).isTrue();
+	}
+
+	@Test
+	@Tag("E8")
 	void aBlockHasTokensForCallersThatComeAgain() throws Exception {
 		LockEngine other = otherJvm("jvm-2");
 		Lease elsewhere = other.acquire(stock());
