@@ -16,6 +16,8 @@
 
 	<properties>
 		<module.name>lock.store.redis</module.name>
+		<!-- These tests mostly wait for timeouts and for the pause after a restart. -->
+		<test.forks>4</test.forks>
 	</properties>
 
 	<dependencies>
