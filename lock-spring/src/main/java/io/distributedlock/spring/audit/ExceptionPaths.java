@@ -103,7 +103,8 @@ final class ExceptionPaths {
 	private int slotOfException(ExceptionCatch clause) {
 		return this.code.stream()
 			.skip(indexOf(clause.handler()))
-			.flatMap((element) -> (element instanceof StoreInstruction store) ? Stream.of(store.slot()) : Stream.empty())
+			.flatMap(
+					(element) -> (element instanceof StoreInstruction store) ? Stream.of(store.slot()) : Stream.empty())
 			.findFirst()
 			.orElse(0);
 	}

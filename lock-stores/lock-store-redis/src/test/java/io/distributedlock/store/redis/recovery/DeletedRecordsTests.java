@@ -160,7 +160,8 @@ class DeletedRecordsTests {
 			this.redis.restart();
 			Deployment.lockEventually(writer);
 			assertThat(log.list).extracting(ILoggingEvent::getFormattedMessage)
-				.anyMatch((line) -> line.contains("1 kept keys and 1 detached locks") && line.contains("/actuator/locks"));
+				.anyMatch((line) -> line.contains("1 kept keys and 1 detached locks")
+						&& line.contains("/actuator/locks"));
 			assertThat(writer.forceRelease(document(1).key(), null, lock.fencingToken())).isTrue();
 			clear(writer, kept);
 			assertThat(List.of(document(1), kept)).allMatch((request) -> writer.execute(request, Lease::isHeld));
