@@ -8,7 +8,7 @@ import io.distributedlock.LockKey;
  *
  * @param id the id of the lock
  * @param name the lock name
- * @param key the key, with one part on each line
+ * @param key the key, with one part on each line, or the hash of a long key
  */
 record LookupRequest(String id, String name, String key) {
 
@@ -19,8 +19,11 @@ record LookupRequest(String id, String name, String key) {
 	 * @throws IllegalArgumentException if no lock can have this key
 	 */
 	LockKey toKey() {
-		return this.id.isEmpty() ? LockKey.of(this.name, this.key.lines().filter((part) -> !part.isBlank()).toArray())
-				: RequestedKeys.ofId(this.id);
+		if (!this.id.isEmpty()) {
+			return RequestedKeys.ofId(this.id);
+		}
+		return RequestedKeys.isHash(this.key.strip()) ? RequestedKeys.ofHash(this.name, this.key.strip())
+				: LockKey.of(this.name, this.key.lines().filter((part) -> !part.isBlank()).toArray());
 	}
 
 }

@@ -19,7 +19,7 @@ import org.springframework.boot.actuate.endpoint.web.PathMappedEndpoints;
  */
 record PastedIds(Supplier<@Nullable String> endpointPath) {
 
-	private static final Pattern PARAMETER = Pattern.compile("(?<=^|&)id=(?=[^&]*:)(?=[^&]*%3A)([\\w.:%-]+)(?=&|$)");
+	private static final Pattern PARAMETER = Pattern.compile("(?<=^|&)id=(?=[^&]*:)(?=[^&]*%3A)([\\w.:%~-]+)(?=&|$)");
 
 	static PastedIds of(ObjectProvider<PathMappedEndpoints> paths) {
 		return new PastedIds(() -> {

@@ -19,8 +19,10 @@ import org.springframework.boot.actuate.endpoint.SanitizableData;
  */
 final class RequestedKeys {
 
+	private static final Pattern HASH = Pattern.compile("~[0-9a-f]{64}");
+
 	/** The id omits a name that is too long. */
-	private static final Pattern HASHED_ID = Pattern.compile("(?:([^:]+):)?~[0-9a-f]{64}");
+	private static final Pattern HASHED_ID = Pattern.compile("(?:([^:]+):)?(" + HASH + ")");
 
 	private RequestedKeys() {
 	}
@@ -62,7 +64,7 @@ final class RequestedKeys {
 		Matcher hashed = HASHED_ID.matcher(id);
 		if (hashed.matches()) {
 			String name = hashed.group(1);
-			return Internals.ACCESS.hashed((name != null) ? Printable.decode(name) : id, id);
+			return (name != null) ? ofHash(ofId(name).name(), hashed.group(2)) : Internals.ACCESS.hashed(id, id);
 		}
 		if (id.contains(SanitizableData.SANITIZED_VALUE)) {
 			throw new IllegalArgumentException(
@@ -71,6 +73,15 @@ final class RequestedKeys {
 		String[] pieces = id.split(":", -1);
 		LockKey decoded = key(Stream.of(pieces).map(Printable::decode).toList());
 		return decoded.id().equals(id) ? decoded : key(List.of(pieces));
+	}
+
+	static boolean isHash(String text) {
+		return HASH.matcher(text).matches();
+	}
+
+	/** Returns the long key that has this name, without encoding, and this hash. */
+	static LockKey ofHash(String name, String hash) {
+		return Internals.ACCESS.hashed(name, LockKey.of(name).id() + ":" + hash);
 	}
 
 	private static LockKey key(List<String> nameAndParts) {

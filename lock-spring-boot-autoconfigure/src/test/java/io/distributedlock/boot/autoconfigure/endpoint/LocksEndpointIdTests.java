@@ -155,6 +155,26 @@ class LocksEndpointIdTests {
 		assertThat(application.locks().stored).isEmpty();
 	}
 
+	@ParameterizedTest
+	@CsvSource({ "my stock", "order:pay", "orders/import", "库存", "50%" })
+	void hashedIdWithAnEncodedNameCanBePastedOrEncoded(String name) throws Exception {
+		LockKey hashed = LockKey.of(name, "x".repeat(600));
+		for (String id : List.of(hashed.id(), URLEncoder.encode(hashed.id(), StandardCharsets.UTF_8))) {
+			application.locks().heldElsewhere(hashed);
+			assertThat(read(application.get(LOCKS + "?id=" + id), "id")).isEqualTo(hashed.id());
+			assertThat(application.delete(LOCKS + "?id=" + id + "&token=15").statusCode()).as(id).isEqualTo(200);
+		}
+	}
+
+	@Test
+	void formFindsALongKeyByItsHash() throws Exception {
+		LockKey hashed = LockKey.of("order:pay", "x".repeat(600));
+		application.locks().heldElsewhere(hashed);
+		String form = LOCKS + "/index.html?name=order%3Apay&key=";
+		assertThat(application.get(form + hashed.id().split(":")[1]).body()).contains("The lock is held");
+		assertThat(application.get(form + "~" + "0".repeat(64)).body()).contains("The lock is not held");
+	}
+
 	@Test
 	@Tag("gate")
 	void sanitizedIdDoesNotSelectALock() {
