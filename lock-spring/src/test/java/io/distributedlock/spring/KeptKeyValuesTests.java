@@ -234,6 +234,13 @@ class KeptKeyValuesTests {
 		assertThat(key(kept("labeled", "'r:' + #label"), new Label("a", null), 1).parts()).containsExactly("r:a");
 	}
 
+	@ParameterizedTest
+	@ValueSource(strings = { "'%2s%2s'.formatted(#a, #b)", "T(String).format('%s%2s', #a, #b)" })
+	void valuesThatAWidthSeparatesAreAccepted(String key) {
+		LockOperation operation = kept("texts", key);
+		assertThat(key(operation, "1", "11")).isNotEqualTo(key(operation, "11", "1"));
+	}
+
 	@Test
 	void customTextOfARecordIsFreeText() {
 		LockOperation operation = kept("labeled", "#label + ':' + #amount + ':' + #label.note");

@@ -17,6 +17,7 @@ import org.springframework.expression.spel.ast.CompoundExpression;
 import org.springframework.expression.spel.ast.MethodReference;
 import org.springframework.expression.spel.ast.OpPlus;
 import org.springframework.expression.spel.ast.StringLiteral;
+import org.springframework.util.ObjectUtils;
 
 /**
  * Rejects a call whose values contain a separator, if other values have recently produced
@@ -108,12 +109,17 @@ final class SeparatedValues {
 	void check(String source, Map<String, @Nullable Object> values) {
 		checkList(source, values.get(source));
 		Concatenation concatenation = this.concatenations.get(source);
-		if (concatenation != null && concatenation.recent()
-			.collides(concatenation.operands().stream().map((operand) -> text(operand, values)).toList(), "")) {
+		if (concatenation != null && concatenation.recent().collides(pieces(source, concatenation, values), "")) {
 			this.site.confirmation()
 				.requireForCall(() -> "Other values have produced the same text in an earlier call, as 'a:b' and 'c'"
 						+ " do with 'a' and 'b:c' around the separator ':'." + DUPLICATE + concatenation.remedy());
 		}
+	}
+
+	// The results must be equal too, because a format such as %02d changes its operand.
+	private List<String> pieces(String source, Concatenation concatenation, Map<String, @Nullable Object> values) {
+		Stream<String> operands = concatenation.operands().stream().map((operand) -> text(operand, values));
+		return Stream.concat(Stream.of(ObjectUtils.nullSafeToString(values.get(source))), operands).toList();
 	}
 
 	private String text(Operand operand, Map<String, @Nullable Object> values) {
