@@ -3,11 +3,12 @@ package io.distributedlock.spring.audit;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.Label;
 import java.lang.classfile.Opcode;
-import java.lang.classfile.constantpool.ClassEntry;
 import java.lang.classfile.instruction.BranchInstruction;
 import java.lang.classfile.instruction.ExceptionCatch;
+import java.lang.classfile.instruction.IncrementInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.classfile.instruction.LabelTarget;
+import java.lang.classfile.instruction.LoadInstruction;
 import java.lang.classfile.instruction.LookupSwitchInstruction;
 import java.lang.classfile.instruction.ReturnInstruction;
 import java.lang.classfile.instruction.StoreInstruction;
@@ -81,21 +82,24 @@ final class ExceptionPaths {
 	}
 
 	private static boolean catches(ExceptionCatch clause, Class<?> exception) {
-		return clause.catchType().map((caught) -> isSubtype(exception, caught)).orElse(true);
+		return clause.catchType().map((caught) -> isSubtype(exception, caught.asInternalName())).orElse(true);
 	}
 
-	private static boolean isSubtype(Class<?> exception, ClassEntry supertype) {
+	static boolean isSubtype(Class<?> exception, String supertype) {
 		return Stream.<Class<?>>iterate(exception, Objects::nonNull, Class::getSuperclass)
-			.anyMatch((type) -> supertype.name().equalsString(ClassFiles.internalName(type)));
+			.anyMatch((type) -> supertype.equals(ClassFiles.internalName(type)));
 	}
 
-	// The code after the statement belongs to the handler if that records the failure.
+	// The code after the statement belongs to the handler if it can tell from a variable
+	// or a collection whether the handler has run.
 	private Stream<Integer> throwsOf(ExceptionCatch clause, Class<?> exception) {
 		Set<Integer> following = reachableFrom(indexOf(clause.handler()), exception);
 		Set<Integer> own = new HashSet<>(following);
 		own.removeAll(reachableFrom(indexOf(clause.tryStart()), Throwable.class));
 		int firstSlot = slotOfException(clause);
-		boolean records = own.stream().map(this.code::get).anyMatch((element) -> storesOutside(element, firstSlot));
+		Stream<CodeElement> statement = Stream.concat(own.stream().map(this.code::get),
+				this.code.subList(indexOf(clause.tryStart()), indexOf(clause.tryEnd())).stream());
+		boolean records = statement.anyMatch((element) -> storesOutside(element, firstSlot));
 		return (records ? following : own).stream().filter(this::isThrow);
 	}
 
@@ -110,9 +114,13 @@ final class ExceptionPaths {
 	}
 
 	private static boolean storesOutside(CodeElement element, int firstSlot) {
-		return (element instanceof StoreInstruction store && store.slot() < firstSlot)
-				|| (element instanceof InvokeInstruction call
-						&& (call.owner().asInternalName() + "." + call.name()).matches("java/util/.*\\.(add|put|set)"));
+		return switch (element) {
+			case StoreInstruction store -> store.slot() < firstSlot;
+			case IncrementInstruction increment -> increment.slot() < firstSlot;
+			case InvokeInstruction call ->
+				(call.owner().asInternalName() + "." + call.name()).matches("java/util/.*\\.(add|put|set)");
+			default -> false;
+		};
 	}
 
 	// An exhaustive switch contains a throw that is never reached.
@@ -167,10 +175,12 @@ final class ExceptionPaths {
 		};
 	}
 
-	// Only the test for a type of this library is certain to concern the lock exception.
+	// Only the test of a variable for a type of this library concerns the lock exception.
 	private boolean followsTrueTest(int branch, Class<?> exception) {
 		return this.code.get(branch - 1) instanceof TypeCheckInstruction test && test.opcode() == Opcode.INSTANCEOF
-				&& isSubtype(exception, test.type()) && !test.type().asInternalName().startsWith("java/");
+				&& this.code.get(branch - 2) instanceof LoadInstruction
+				&& isSubtype(exception, test.type().asInternalName())
+				&& !test.type().asInternalName().startsWith("java/");
 	}
 
 	private Stream<Integer> targets(Label otherwise, List<SwitchCase> cases) {

@@ -74,7 +74,7 @@ final class LockExceptions {
 		}
 
 		Optional<String> run(String signature) {
-			Optional<String> source = enter(this.listener, signature);
+			Optional<String> source = enter(this.listener, signature, false);
 			while (source.isEmpty() && !this.pending.isEmpty()) {
 				Visit visit = this.pending.remove();
 				UncaughtCalls code = new UncaughtCalls(visit.body(), this.exception, LockExceptions.this.files);
@@ -86,8 +86,9 @@ final class LockExceptions {
 			return source;
 		}
 
-		// Follows a call through the proxy of a bean.
-		private Optional<String> enter(Receiver bean, String signature) {
+		// Follows a call through the proxy of a bean. The lock of an asynchronous method
+		// fails its result, but the method's own calls can throw.
+		private Optional<String> enter(Receiver bean, String signature, boolean resultHandled) {
 			Method method = bean.findMethod(signature);
 			if (method == null || AnnotatedElementUtils.hasAnnotation(method, Async.class)
 					|| AnnotatedElementUtils.hasAnnotation(bean.type(), Async.class)) {
@@ -98,7 +99,7 @@ final class LockExceptions {
 				.stream()
 				.filter((audited) -> audited.type() == bean.type())
 				.flatMap(AuditedBean::operations)
-				.filter((lock) -> lock.method().equals(method) && !handles(lock))
+				.filter((lock) -> lock.method().equals(method) && !resultHandled && !handles(lock))
 				.map(LockOperation::location)
 				.findFirst();
 		}
@@ -132,7 +133,9 @@ final class LockExceptions {
 					&& (beans.isEmpty() || callee.opcode() == Opcode.INVOKESTATIC))) {
 				read(self, resolve(self, callee));
 			}
-			return beans.stream().flatMap((bean) -> enter(bean, callee.signature()).stream()).findFirst();
+			return beans.stream()
+				.flatMap((bean) -> enter(bean, callee.signature(), callee.resultHandled()).stream())
+				.findFirst();
 		}
 
 		private Stream<Receiver> findBeans(Visit caller, List<String> fields, String type) {

@@ -8,7 +8,6 @@ import java.lang.classfile.instruction.FieldInstruction;
 import java.lang.classfile.instruction.InvokeDynamicInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.classfile.instruction.StackInstruction;
-import java.lang.constant.ClassDesc;
 import java.lang.constant.DirectMethodHandleDesc;
 import java.util.List;
 import java.util.Set;
@@ -33,20 +32,15 @@ final class UncaughtCalls {
 				+ "|java/util/concurrent/\\w*(Executor|Service|Pool|CompletableFuture|CompletionStage)");
 
 	private static final Pattern ENQUEUES = Pattern
-		.compile("java/util/concurrent/\\w*(Queue|Deque)\\.(add|offer|put)\\w*");
+		.compile("java/util/(concurrent/)?\\w*(Queue|Deque)\\.(add|offer|put)\\w*");
 
 	private static final Pattern AWAITS = Pattern.compile("java/util/concurrent/\\w*(Future|Task)\\.(get|join)");
-
-	private static final Pattern PIPELINE = Pattern.compile(".*/(CompletableFuture|CompletionStage|Mono|Flux);");
-
-	private static final Pattern HANDLES = Pattern
-		.compile("(exceptionally|handle)(Compose)?(Async)?|subscribe|onError(Resume|Return|Complete|Continue)");
-
-	private static final Pattern BLOCKS = Pattern.compile("get|join|block\\w*");
 
 	private final ClassFiles files;
 
 	private final ExceptionPaths paths;
+
+	private final ErrorStages stages;
 
 	private final List<CodeElement> code;
 
@@ -57,6 +51,7 @@ final class UncaughtCalls {
 		this.exception = exception;
 		this.paths = new ExceptionPaths(body, files);
 		this.code = this.paths.code();
+		this.stages = new ErrorStages(this.code, exception, files);
 	}
 
 	Stream<Callee> calls() {
@@ -66,14 +61,14 @@ final class UncaughtCalls {
 	private Stream<Callee> callsAt(int index) {
 		if (this.code.get(index) instanceof InvokeDynamicInstruction lambda && lambda.bootstrapArgs().size() > 1
 				&& lambda.bootstrapArgs().get(1) instanceof DirectMethodHandleDesc body
-				&& callbackCanThrow(index, Set.of(internalName(lambda.typeSymbol().returnType())))) {
+				&& callbackCanThrow(index, Set.of(ClassFiles.internalName(lambda.typeSymbol().returnType())))) {
 			Opcode opcode = switch (body.kind()) {
 				case VIRTUAL -> Opcode.INVOKEVIRTUAL;
 				case INTERFACE_VIRTUAL -> Opcode.INVOKEINTERFACE;
 				default -> Opcode.INVOKESTATIC;
 			};
-			return Stream
-				.of(new Callee(opcode, internalName(body.owner()), body.methodName(), body.lookupDescriptor()));
+			return Stream.of(new Callee(opcode, ClassFiles.internalName(body.owner()), body.methodName(),
+					body.lookupDescriptor(), false));
 		}
 		if (!(this.code.get(index) instanceof InvokeInstruction call)) {
 			return Stream.empty();
@@ -84,9 +79,12 @@ final class UncaughtCalls {
 				.values()
 				.stream()
 				.filter((_) -> callbackCanThrow(index, this.files.hierarchy(owner)))
-				.map((body) -> new Callee(Opcode.INVOKESPECIAL, owner, body.name(), body.type().descriptorString()));
+				.map((body) -> new Callee(Opcode.INVOKESPECIAL, owner, body.name(), body.type().descriptorString(),
+						false));
 		}
-		return Stream.of(new Callee(call.opcode(), owner, call.name().stringValue(), call.type().stringValue()))
+		return Stream
+			.of(new Callee(call.opcode(), owner, call.name().stringValue(), call.type().stringValue(),
+					this.stages.handleResultOf(index)))
 			.filter((_) -> this.paths.leaves(index, this.exception));
 	}
 
@@ -107,7 +105,7 @@ final class UncaughtCalls {
 			.boxed()
 			.flatMap((i) -> (this.code.get(i) instanceof InvokeInstruction call
 					&& Stream.concat(Stream.of(call.owner().asSymbol()), call.typeSymbol().parameterList().stream())
-						.map(UncaughtCalls::internalName)
+						.map(ClassFiles::internalName)
 						.anyMatch((type) -> types.contains(type) && !type.equals("java/lang/Object")))
 								? Stream.of(new Use(i, call)) : Stream.empty());
 	}
@@ -137,24 +135,14 @@ final class UncaughtCalls {
 		boolean asynchronous = this.files.hierarchy(use.call().owner().asInternalName())
 			.stream()
 			.anyMatch(ASYNCHRONOUS.asMatchPredicate());
-		return asynchronous ? isAwaited(use) : !isHandled(use) && this.paths.leaves(use.index(), this.exception);
-	}
-
-	// A later stage of a future or publisher receives the exception before any caller.
-	private boolean isHandled(Use use) {
-		return PIPELINE.matcher(use.call().type().stringValue()).matches() && this.code.stream()
-			.skip(use.index() + 1)
-			.flatMap((element) -> (element instanceof InvokeInstruction stage
-					&& PIPELINE.matcher(stage.owner().asSymbol().descriptorString()).matches())
-							? Stream.of(stage.name().stringValue()) : Stream.empty())
-			.takeWhile(BLOCKS.asMatchPredicate().negate())
-			.anyMatch(HANDLES.asMatchPredicate());
+		return asynchronous ? isAwaited(use)
+				: !this.stages.handleResultOf(use.index()) && this.paths.leaves(use.index(), this.exception);
 	}
 
 	// A method that waits for a future receives its exception in a wrapper.
 	private boolean isAwaited(Use use) {
 		int submitted = use.index();
-		return !use.call().type().stringValue().endsWith(")V") && !isHandled(use)
+		return !use.call().type().stringValue().endsWith(")V") && !this.stages.handleResultOf(use.index())
 				&& !(this.code.get(submitted + 1) instanceof StackInstruction)
 				&& IntStream.range(submitted, this.code.size())
 					.anyMatch((i) -> this.code.get(i) instanceof InvokeInstruction wait
@@ -167,20 +155,25 @@ final class UncaughtCalls {
 	Stream<String> fieldsOf(String type) {
 		return this.code.stream()
 			.flatMap((element) -> (element instanceof FieldInstruction field && field.opcode() == Opcode.GETFIELD
-					&& internalName(field.typeSymbol()).equals(type)) ? Stream.of(field.name().stringValue())
+					&& ClassFiles.internalName(field.typeSymbol()).equals(type)) ? Stream.of(field.name().stringValue())
 							: Stream.empty())
 			.distinct();
-	}
-
-	private static String internalName(ClassDesc type) {
-		String descriptor = type.descriptorString();
-		return type.isClassOrInterface() ? descriptor.substring(1, descriptor.length() - 1) : descriptor;
 	}
 
 	private record Use(int index, InvokeInstruction call) {
 	}
 
-	record Callee(Opcode opcode, String owner, String name, String descriptor) {
+	/**
+	 * A called method.
+	 *
+	 * @param opcode the kind of the call
+	 * @param owner the internal name of the declared receiver
+	 * @param name its name
+	 * @param descriptor its descriptor
+	 * @param resultHandled whether the caller handles a failure of its future or
+	 * publisher
+	 */
+	record Callee(Opcode opcode, String owner, String name, String descriptor, boolean resultHandled) {
 
 		String signature() {
 			return this.name + this.descriptor;

@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.time.DayOfWeek;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.Timer;
 import java.util.TimerTask;
 import java.util.concurrent.BlockingQueue;
@@ -157,6 +158,11 @@ class KafkaCallPathTests {
 		public void payOrSkip(String id) {
 		}
 
+		@DistributedLock(name = "payment", key = "#id")
+		public Mono<String> payReactively(String id) {
+			return Mono.just(id);
+		}
+
 		@Async
 		public void payLater(String id, Payments proxy) {
 			proxy.pay(id);
@@ -216,6 +222,69 @@ class KafkaCallPathTests {
 			if (failed) {
 				throw new IllegalStateException();
 			}
+		}
+
+		@KafkaListener(topics = "t")
+		void throwingWithoutASuccess(String id) {
+			boolean done = false;
+			try {
+				this.payments.pay(id);
+				done = true;
+			}
+			catch (LockException ex) {
+				log(ex);
+			}
+			if (!done) {
+				throw new IllegalStateException();
+			}
+		}
+
+		@KafkaListener(topics = "t")
+		void countingFailures(String id) {
+			int failures = 0;
+			try {
+				this.payments.pay(id);
+			}
+			catch (LockException ex) {
+				failures++;
+			}
+			if (failures > 0) {
+				throw new IllegalStateException();
+			}
+		}
+
+		@KafkaListener(topics = "t")
+		void testingOnlyTheCause(String id) {
+			try {
+				this.payments.pay(id);
+			}
+			catch (RuntimeException ex) {
+				if (!(ex.getCause() instanceof LockException)) {
+					throw ex;
+				}
+			}
+		}
+
+		@KafkaListener(topics = "t")
+		void rethrowingInAStage(String id) {
+			CompletableFuture.runAsync(() -> this.payments.pay(id)).exceptionally((ex) -> {
+				throw new IllegalStateException(ex);
+			}).join();
+		}
+
+		@KafkaListener(topics = "t")
+		void resumingWithAnError(String id) {
+			this.payments.payReactively(id).onErrorResume((ex) -> Mono.error(new IllegalStateException(ex))).block();
+		}
+
+		@KafkaListener(topics = "t")
+		void resumingAfterAnotherException(String id) {
+			this.payments.payReactively(id).onErrorResume(IOException.class, (_) -> Mono.empty()).block();
+		}
+
+		@KafkaListener(topics = "t")
+		void handlingOnlyAnInnerPublisher(String id) {
+			this.payments.payReactively(id).then(Mono.just(id).onErrorComplete()).block();
 		}
 
 		@KafkaListener(topics = "t")
@@ -417,6 +486,15 @@ class KafkaCallPathTests {
 		}
 
 		@KafkaListener(topics = "t")
+		void handlingALockedPublisher(String id) {
+			this.payments.payReactively(id)
+				.map((paid) -> paid + id)
+				.onErrorResume(LockException.class, (_) -> Mono.just("parked"))
+				.block();
+			this.payments.payReactively(id).subscribe(KafkaCallPathTests::log, KafkaCallPathTests::log);
+		}
+
+		@KafkaListener(topics = "t")
 		void inAPublisher(String id) {
 			Mono.fromRunnable(() -> this.payments.pay(id)).retry().subscribe();
 			Mono.fromRunnable(() -> this.payments.pay(id)).onErrorComplete().block();
@@ -487,6 +565,8 @@ class KafkaCallPathTests {
 		void inAQueue(String id) {
 			BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
 			tasks.add(() -> this.payments.pay(id));
+			Queue<Runnable> declaredAsQueue = tasks;
+			declaredAsQueue.offer(() -> this.payments.pay(id));
 			log(tasks);
 		}
 
