@@ -1,5 +1,7 @@
 package io.distributedlock.spring;
 
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.lang.reflect.Method;
 import java.math.BigDecimal;
 import java.security.Principal;
@@ -7,6 +9,7 @@ import java.time.LocalDate;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
@@ -257,6 +260,26 @@ class KeptKeyValuesTests {
 		assertThat(rejection(operation, new Request(null, null), caller)).contains("is null or empty");
 	}
 
+	@Test
+	void optionalComponentMayBeMissingBesideALocaleOrAUser() {
+		Request first = new Request(1L, null);
+		Request second = new Request(2L, null);
+		LockOperation localized = kept("localized", "#request");
+		assertThat(key(localized, first, Locale.UK)).isNotEqualTo(key(localized, second, Locale.UK));
+		Label user = new Label("alice", "admin");
+		for (LockOperation operation : List.of(kept("authenticated", "#request"),
+				kept("onBehalf", "#user.note", "#request"))) {
+			assertThat(key(operation, first, user)).isNotEqualTo(key(operation, second, user));
+		}
+	}
+
+	@Test
+	void componentMustNotBeMissingIfTheKeyOmitsTheContentOfTheRequest() {
+		Request id = new Request(1L, null);
+		assertThat(rejection(kept("onBehalf", "#request"), id, new Label("a", "b"))).contains("is null or empty");
+		assertThat(rejection(kept("command", "#request"), id, new Refund())).contains("is null or empty");
+	}
+
 	private static void assertDistinct(LockOperation operation, Stream<Object[]> calls) {
 		Map<LockKey, List<Object>> accepted = new HashMap<>();
 		calls.forEach((arguments) -> {
@@ -326,6 +349,18 @@ class KeptKeyValuesTests {
 
 	}
 
+	@Retention(RetentionPolicy.RUNTIME)
+	@interface LoggedInUser {
+
+	}
+
+	sealed interface Command {
+
+	}
+
+	record Refund() implements Command {
+	}
+
 	static class Requests {
 
 		public void texts(String a, String b) {
@@ -344,6 +379,18 @@ class KeptKeyValuesTests {
 		}
 
 		public void submit(Request request, Principal caller) {
+		}
+
+		public void localized(Request request, Locale locale) {
+		}
+
+		public void authenticated(Request request, @LoggedInUser Label user) {
+		}
+
+		public void onBehalf(Request request, Label user) {
+		}
+
+		public void command(Request request, Command command) {
 		}
 
 		public void single(Request request) {

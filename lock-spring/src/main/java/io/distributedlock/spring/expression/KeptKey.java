@@ -3,6 +3,7 @@ package io.distributedlock.spring.expression;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -13,6 +14,7 @@ import java.util.stream.Stream;
 
 import io.distributedlock.spring.expression.Components.Component;
 import io.distributedlock.spring.expression.InspectedValue.Inspector;
+import io.distributedlock.spring.expression.ServerValues.Source;
 import io.distributedlock.text.KeyText;
 import org.jspecify.annotations.Nullable;
 
@@ -50,11 +52,14 @@ public final class KeptKey {
 
 	private final Supplier<List<Subtypes>> subtypes;
 
+	private final Supplier<Boolean> omitsContent;
+
 	private final boolean hasAllArguments;
 
 	private KeptKey(List<LockExpression> parts, ExpressionSite site) {
 		this.site = site;
 		this.subtypes = SingletonSupplier.of(() -> SubtypeSearch.in(parts, site));
+		this.omitsContent = SingletonSupplier.of(() -> findOmittedContent(parts));
 		for (LockExpression part : parts) {
 			part.values().forEach((value) -> this.operands.addAll(part.operandsOf(value)));
 			part.nodes()
@@ -152,15 +157,28 @@ public final class KeptKey {
 						|| this.operands.stream().anyMatch(Operand::isSupplied));
 	}
 
-	// Other arguments that are no values, such as a Principal, only describe the caller.
+	// A record that is the whole request may have optional components. A record that only
+	// identifies other arguments may not.
 	private boolean isWholeRequest(String source, @Nullable Object[] arguments) {
 		Integer index = argument(source);
-		return index != null && hasValue(arguments[index])
-				&& IntStream.range(0, arguments.length)
-					.filter((other) -> other != index)
-					.mapToObj((other) -> this.site.method().getParameterTypes()[other])
-					.allMatch((type) -> type.isInterface() && !type.getName().startsWith("java.util.")
-							&& !KeyText.isScalar(type));
+		return index != null && hasValue(arguments[index]) && !this.omitsContent.get();
+	}
+
+	private boolean findOmittedContent(List<LockExpression> parts) {
+		Set<Integer> used = parts.stream()
+			.flatMap(LockExpression::nodes)
+			.flatMap((node) -> Stream.ofNullable(argument(node.toStringAST())))
+			.collect(Collectors.toSet());
+		ServerValues server = new ServerValues(this.site.method());
+		Class<?>[] types = this.site.method().getParameterTypes();
+		return IntStream.range(0, types.length)
+			.anyMatch((i) -> !used.contains(i) && server.source(i) == Source.CLIENT && !describesCaller(types[i]));
+	}
+
+	// Frameworks pass the context of a call as interfaces, such as HttpServletRequest.
+	private static boolean describesCaller(Class<?> type) {
+		return type == Locale.class || (type.isInterface() && !type.isSealed()
+				&& !type.getName().startsWith("java.util.") && !KeyText.isScalar(type));
 	}
 
 	private boolean hasValue(@Nullable Object argument) {
