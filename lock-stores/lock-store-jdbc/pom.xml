@@ -16,8 +16,6 @@
 
 	<properties>
 		<module.name>lock.store.jdbc</module.name>
-		<!-- These tests mostly wait for timeouts. -->
-		<test.forks>3</test.forks>
 	</properties>
 
 	<dependencies>

@@ -17,7 +17,7 @@
 	<properties>
 		<module.name>lock.store.redis</module.name>
 		<!-- These tests mostly wait for timeouts and for the pause after a restart. -->
-		<test.forks>4</test.forks>
+		<test.forks>3</test.forks>
 	</properties>
 
 	<dependencies>

@@ -47,6 +47,7 @@ class NestedCallMatrixTests extends LockedProxies {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
+	@Tag("long")
 	void mutualExclusionAtDepthTwoWithoutAutomaticPropagation(boolean innermostCallsPause) throws Exception {
 		verify(innermostCallsPause,
 				depthTwo().stream().filter((cell) -> !needsPropagation(cell.get(0), cell.get(1))).toList());
@@ -54,6 +55,7 @@ class NestedCallMatrixTests extends LockedProxies {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
+	@Tag("long")
 	void mutualExclusionAtDepthThree(boolean innermostCallsPause) throws Exception {
 		Hooks.enableAutomaticContextPropagation();
 		Random random = new Random(Seeds.fixed(26));

@@ -53,7 +53,7 @@ import static org.awaitility.Awaitility.await;
  * one key. The seed fixes what callers and network do, not how threads interleave.
  */
 @Timeout(30)
-@Tag("gate")
+@Tag("all")
 class EngineReviewStressTests {
 
 	private static final Duration RUN = Duration.ofMillis(2500);

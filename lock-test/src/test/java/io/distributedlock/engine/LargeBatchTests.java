@@ -149,6 +149,7 @@ class LargeBatchTests extends VirtualTimeFixture {
 
 	@ParameterizedTest
 	@MethodSource("kinds")
+	@Tag("long")
 	void cleanupAfterAFailedReleaseIsLimitedAndComplete(LockRequest kind) {
 		MultiLease leases = this.engine.acquireAll(requests(2000, kind.withTtl(Duration.ofMinutes(5))));
 		this.faults.resetCounts();

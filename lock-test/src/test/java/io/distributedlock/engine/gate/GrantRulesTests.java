@@ -79,7 +79,7 @@ class GrantRulesTests extends VirtualTimeFixture {
 
 	@Test
 	@Tag("E3")
-	@Tag("gate")
+	@Tag("all")
 	void aLeaseThatIsReleasedIsAtNoMomentShownAsLost() throws Exception {
 		for (int i = 0; i < 5_000; i++) {
 			Lease lease = this.engine.acquire(stock());

@@ -156,7 +156,6 @@ class LeaderShutdownDelayTests {
 		await().until(() -> !isHeld("leader"));
 	}
 
-	@Tag("gate")
 	@ParameterizedTest
 	@EnumSource
 	void taskOfAStoppingListenerDelaysTheReleaseButALaterTaskDoesNot(Event event) {

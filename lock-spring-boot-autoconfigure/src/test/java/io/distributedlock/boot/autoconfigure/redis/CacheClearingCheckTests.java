@@ -113,6 +113,7 @@ class CacheClearingCheckTests {
 	}
 
 	@Test
+	@Tag("long")
 	void lazyInitializationDoesNotSkipTheCheck() {
 		assertRejected(with((factory) -> manager(factory, UNPREFIXED)).withInitializer(
 				(context) -> context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor())),
@@ -120,6 +121,7 @@ class CacheClearingCheckTests {
 	}
 
 	@Test
+	@Tag("long")
 	void prefixThatStartsTheLockPrefixFailsStartupUntilItIsChanged() {
 		String locks = "distributed-lock.redis.prefix=shop:lock:";
 		assertRejected(with((factory) -> manager(factory, PREFIXED.computePrefixWith((name) -> "shop:")))
@@ -144,11 +146,13 @@ class CacheClearingCheckTests {
 
 	@ParameterizedTest
 	@MethodSource("safeManagers")
+	@Tag("long")
 	void managerWithSeparateKeysStarts(Function<RedisConnectionFactory, CacheManager> manager) {
 		assertLockSurvives(with(manager));
 	}
 
 	@Test
+	@Tag("long")
 	void prefixThatRequiresARequestDoesNotFailStartup() {
 		with((factory) -> manager(factory, PREFIXED.computePrefixWith((name) -> {
 			throw new IllegalStateException("No tenant");
@@ -164,6 +168,7 @@ class CacheClearingCheckTests {
 	}
 
 	@Test
+	@Tag("long")
 	void lockUrlMustNameAnotherDatabaseOrServer() {
 		ApplicationContextRunner unprefixed = this.caching.withPropertyValues(NO_PREFIX);
 		String url = "distributed-lock.redis.url=redis://127.0.0.1:";
@@ -175,6 +180,7 @@ class CacheClearingCheckTests {
 	}
 
 	@Test
+	@Tag("long")
 	void lockConnectionFactoryMustUseAnotherDatabase() {
 		ApplicationContextRunner marked = this.caching.withUserConfiguration(MarkedFactory.class)
 			.withPropertyValues(NO_PREFIX);
@@ -183,6 +189,7 @@ class CacheClearingCheckTests {
 	}
 
 	@Test
+	@Tag("long")
 	void cachesInAnotherDatabaseStart() {
 		LettuceConnectionFactory other = factory(2);
 		other.start();
@@ -195,6 +202,7 @@ class CacheClearingCheckTests {
 	}
 
 	@Test
+	@Tag("long")
 	void anotherDefaultStoreStartsUnlessALockSelectsRedis() {
 		ApplicationContextRunner memory = this.caching.withPropertyValues(NO_PREFIX, "distributed-lock.store=memory",
 				"distributed-lock.redis.enabled=true");
@@ -205,11 +213,13 @@ class CacheClearingCheckTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "spring.cache.type=simple", "distributed-lock.enabled=false" })
+	@Tag("long")
 	void propertyIsIgnoredWithoutRedisCachesOrLocks(String property) {
 		this.caching.withPropertyValues(NO_PREFIX, property).run((context) -> assertThat(context).hasNotFailed());
 	}
 
 	@Test
+	@Tag("long")
 	void propertyIsIgnoredWithoutCaching() {
 		ApplicationContextRunner unprefixed = this.runner.withPropertyValues(NO_PREFIX);
 		unprefixed.run((context) -> assertThat(context).hasNotFailed());

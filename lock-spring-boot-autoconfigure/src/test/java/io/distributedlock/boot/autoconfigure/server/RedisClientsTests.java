@@ -81,7 +81,6 @@ class RedisClientsTests {
 
 	@ParameterizedTest
 	@MethodSource("storesAndClients")
-	@Tag("gate")
 	void certificateOfAnotherHostIsRejected(String store, String client) {
 		runner(store, client, "localhost")
 			.run((context) -> assertThat(context).getFailure().hasMessageContaining("matching localhost"));

@@ -58,7 +58,6 @@ class KeptKeysTests {
 
 	@ParameterizedTest
 	@EnumSource(KeptKind.class)
-	@Tag("gate")
 	void windowOfAClosedInstanceDoesNotEndEarlyAndItsKeysAreDeleted(KeptKind kind) {
 		long start = System.nanoTime();
 		kind.keep(this.keeper.store, KEY, WINDOW).join();
@@ -98,7 +97,6 @@ class KeptKeysTests {
 	}
 
 	@Test
-	@Tag("gate")
 	void keptPermitOutlivesThePermitsThatWereHeldWithIt() {
 		AttemptId kept = AttemptId.random();
 		AttemptId held = AttemptId.random();

@@ -32,7 +32,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Tests for a command that times out after it has delegated a write to another operation.
  */
-@Tag("gate")
+@Tag("all")
 class LostReplyTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);

@@ -28,7 +28,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * What is left of locks that nobody uses any more.
  */
-@Tag("gate")
+@Tag("all")
 class CleanUpTests {
 
 	private final JdbcDataSource source = new JdbcDataSource();

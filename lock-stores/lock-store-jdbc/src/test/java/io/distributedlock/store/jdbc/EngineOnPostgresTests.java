@@ -41,7 +41,7 @@ import static org.awaitility.Awaitility.await;
  * The engine over a real PostgreSQL: several JVMs at once, and a server that goes away.
  */
 @Isolated("measures times")
-@Tag("gate")
+@Tag("all")
 class EngineOnPostgresTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(EngineOnPostgresTests.class);

@@ -34,7 +34,7 @@ import static org.awaitility.Awaitility.await;
  * A standby is promoted while the former primary stays reachable. New connections go to
  * the new primary, as they do after a DNS name has moved. Open connections remain.
  */
-@Tag("gate")
+@Tag("all")
 class FormerPrimaryTests {
 
 	private static final int POOL_SIZE = 4;
@@ -120,7 +120,6 @@ class FormerPrimaryTests {
 	}
 
 	@Test
-	@Tag("long")
 	void pollerLeavesAReadOnlyFormerPrimary() {
 		try (StoreFixture waiter = store(false, NEVER); StoreFixture holder = storeOn(this.former)) {
 			AttemptId held = AttemptId.random();
@@ -136,7 +135,6 @@ class FormerPrimaryTests {
 	}
 
 	@Test
-	@Tag("long")
 	void listenerLeavesAReadOnlyFormerPrimary() {
 		try (StoreFixture waiter = store(true, NEVER)) {
 			eventually().until(() -> waiter.store.check().isEmpty());
@@ -146,7 +144,6 @@ class FormerPrimaryTests {
 	}
 
 	@Test
-	@Tag("long")
 	void listenerFollowsThePoolAwayFromAWritableFormerPrimaryAndWarns() {
 		ListAppender<ILoggingEvent> log = new ListAppender<>();
 		Logger logger = (Logger) LoggerFactory.getLogger("io.distributedlock.store.jdbc.signal.ListenerServerCheck");

@@ -30,7 +30,7 @@ import static org.awaitility.Awaitility.await;
  * Tests for a PostgreSQL server whose synchronous standby is unavailable (rules D27 and
  * D28).
  */
-@Tag("gate")
+@Tag("all")
 class MissingStandbyTests {
 
 	private static final Duration LONG = Duration.ofMinutes(1);

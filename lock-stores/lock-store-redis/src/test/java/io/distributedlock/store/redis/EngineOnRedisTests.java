@@ -101,7 +101,7 @@ class EngineOnRedisTests {
 	}
 
 	@Test
-	@Tag("gate")
+	@Tag("all")
 	void whileRedisIsAwayEveryCallEndsInTimeAndAfterwardsAllWorksAgain() throws Exception {
 		LockEngine engine = engine();
 		Duration wait = Duration.ofMillis(800);
@@ -165,7 +165,7 @@ class EngineOnRedisTests {
 	}
 
 	@Test
-	@Tag("gate")
+	@Tag("all")
 	void aMethodThatRunsThreeTimesItsTtlIsNeverOverlapped() throws Exception {
 		LockEngine engine = engine();
 		LockEngine other = engine();
@@ -185,7 +185,7 @@ class EngineOnRedisTests {
 	}
 
 	@Test
-	@Tag("gate")
+	@Tag("all")
 	void aHolderWhoseRecordIsDeletedBehindItsBackIsToldWithinOneRenewalInterval() {
 		Queue<LockLostException> heard = new ConcurrentLinkedQueue<>();
 		LockEngine engine = engine(new LockListener() {

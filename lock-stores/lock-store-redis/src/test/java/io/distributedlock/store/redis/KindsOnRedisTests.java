@@ -14,7 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Every kind of lock, of three JVMs over one Redis.
  */
-@Tag("gate")
+@Tag("all")
 class KindsOnRedisTests extends KindsContractTests {
 
 	static RedisServerProcess redis;

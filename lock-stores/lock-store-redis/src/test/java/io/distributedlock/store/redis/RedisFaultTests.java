@@ -92,6 +92,7 @@ class RedisFaultTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("long")
 	void everyCommandEndsByItsTimeoutWhileTheServerIsFrozen(String client) {
 		StoreFixture one = connect(client);
 		one.acquire(LockKey.of("warm"), this.a);
@@ -177,6 +178,7 @@ class RedisFaultTests {
 	}
 
 	@Test
+	@Tag("long")
 	void commandsAreRejectedAtOnceWhileThereIsNoConnection() {
 		StoreFixture one = connect("lettuce");
 		one.acquire(KEY, this.a);
@@ -191,6 +193,7 @@ class RedisFaultTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("long")
 	void worksAgainAfterARestartWithSignals(String client) {
 		StoreFixture one = connect(client).awaitSignals("before");
 		int resumed = one.resumed().get();
@@ -213,6 +216,7 @@ class RedisFaultTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("long")
 	void killedSubscriptionIsRestoredAndWaitersAreToldToAskAgain(String client) {
 		StoreFixture one = connect(client).awaitSignals("before");
 		assertThat(one.resumed()).hasValue(0);
@@ -241,6 +245,7 @@ class RedisFaultTests {
 	}
 
 	@Test
+	@Tag("long")
 	void busyScriptOfSomebodyElseIsNamed() {
 		StoreFixture one = connect("lettuce");
 		one.acquire(KEY, this.a);
@@ -267,6 +272,7 @@ class RedisFaultTests {
 	}
 
 	@Test
+	@Tag("long")
 	void replicaIsNamedAsSuch() {
 		StoreFixture one = connect("lettuce");
 		this.redis.command("REPLICAOF", "127.0.0.1", String.valueOf(FreePorts.reserve()));
@@ -276,6 +282,7 @@ class RedisFaultTests {
 	}
 
 	@Test
+	@Tag("long")
 	void missingReplicasAreNamed() {
 		StoreFixture one = connect("lettuce");
 		one.acquire(KEY, this.a);
@@ -288,6 +295,7 @@ class RedisFaultTests {
 	}
 
 	@Test
+	@Tag("long")
 	void unreachableServerIsNamedWhenTheStoreIsBuilt() {
 		int nobody = FreePorts.reserve();
 		assertThatExceptionOfType(StoreException.class)
@@ -344,6 +352,7 @@ class RedisFaultTests {
 	}
 
 	@Test
+	@Tag("long")
 	void fullServerIsNamedWhenTheStoreIsBuilt() {
 		try (RedisServerProcess small = RedisServerProcess.start("--maxclients", "4")) {
 			List<StoreFixture> filling = new ArrayList<>();
@@ -357,6 +366,7 @@ class RedisFaultTests {
 	}
 
 	@Test
+	@Tag("long")
 	void exhaustedPoolOfTheApplicationDoesNotStopLocks() throws InterruptedException {
 		GenericObjectPoolConfig<Object> pool = new GenericObjectPoolConfig<>();
 		pool.setMaxTotal(1);
@@ -412,6 +422,7 @@ class RedisFaultTests {
 	}
 
 	@Test
+	@Tag("long")
 	void closedStoreRefusesAndEndsWhatIsUnderWay() {
 		StoreFixture one = connect("lettuce");
 		one.acquire(LockKey.of("warm"), this.a);
@@ -431,6 +442,7 @@ class RedisFaultTests {
 	}
 
 	@Test
+	@Tag("long")
 	void closingLeavesNoThreadAndNoConnection() {
 		AtomicInteger before = new AtomicInteger(connections());
 		for (int i = 0; i < 3; i++) {

@@ -66,7 +66,6 @@ class KeptKeysTests {
 
 	@ParameterizedTest
 	@EnumSource(KeptKind.class)
-	@Tag("gate")
 	void windowOfAClosedInstanceEndsNeitherEarlyNorLate(KeptKind kind) {
 		LockKey unseen = LockKey.of("payment", 2);
 		long start = System.nanoTime();
@@ -93,7 +92,6 @@ class KeptKeysTests {
 	}
 
 	@Test
-	@Tag("gate")
 	void attemptsThatAreRepeatedAfterAStallKeepTheirKeys() throws InterruptedException {
 		KeptKind.EXCLUSIVE.keep(this.keeper, this.key, DAY).join();
 		server.process().freeze();

@@ -98,7 +98,6 @@ class LongTtlTests {
 	}
 
 	@Test
-	@Tag("gate")
 	void aHolderKeepsItsLockThoughItsSessionEndsAndCanRenewAndReleaseIt() throws Exception {
 		ZooKeeperLockStore store = store("jvm-1");
 		ZooKeeperLockStore other = store("jvm-2");
@@ -134,7 +133,6 @@ class LongTtlTests {
 	}
 
 	@Test
-	@Tag("gate")
 	void theLockOfADeadJvmIsKeptForItsTtlAndThenFreeAlsoForAJvmThatHasNeverSeenIt() throws InterruptedException {
 		ZooKeeperLockStore dead = store("jvm-1");
 		long began = System.nanoTime();

@@ -37,7 +37,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * A time limit on a locked method ends the wait of its caller. The work goes on, and
  * nobody runs beside it, not even the next try of the same call.
  */
-@Tag("gate")
+@Tag("all")
 class TimeLimitTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(TimeLimitTests.class);

@@ -28,7 +28,7 @@ class DeploymentTests {
 	private static final Duration TOLERANCE = Duration.ofSeconds(5);
 
 	@Test
-	@Tag("gate")
+	@Tag("all")
 	void workRunsOnceDuringEachEvent() throws Exception {
 		run(Infrastructure.Store.REDIS, Seeds.fixed(1), Duration.ZERO);
 	}

@@ -33,7 +33,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Runs the recipes for a leader with a listener container and with scheduled methods.
  */
-@Tag("gate")
+@Tag("all")
 @ExtendWith(OutputCaptureExtension.class)
 class LeaderRecipesTests {
 
@@ -64,7 +64,6 @@ class LeaderRecipesTests {
 
 	@Test
 	@Example(page = Page.RECIPES, section = "Leader election", classes = "LedgerListener", libraries = "target/jms")
-	@Tag("long")
 	void resigningLeaderWaitsForASlowMessage(ExampleProject project) {
 		ExampleInstance leader = project.start(WebApplicationType.NONE, LOG_EXAMPLE, BROKER, TIMEOUT,
 				"--spring.jms.listener.receive-timeout=50ms");
@@ -99,7 +98,6 @@ class LeaderRecipesTests {
 
 	@Test
 	@Example(page = Page.RECIPES, section = "Message listeners", classes = "ShipmentListener", libraries = "target/jms")
-	@Tag("long")
 	void registeredContainerThatSpringStartsIsReported(ExampleProject project, CapturedOutput output) {
 		ConfigurableApplicationContext context = project
 			.start(WebApplicationType.NONE, List.of(Election.class), "--spring.jms.listener.auto-startup=false",
@@ -113,7 +111,6 @@ class LeaderRecipesTests {
 
 	@Test
 	@Example(page = Page.RECIPES, section = "Leader election", classes = "OutboxJob")
-	@Tag("long")
 	void scheduledMethodRunsOnTheLeader(ExampleProject project, CapturedOutput output) {
 		ExampleInstance first = project.start(WebApplicationType.NONE, TIMEOUT);
 		await().until(() -> heldLocks(first) == 1);

@@ -89,7 +89,6 @@ class RequestRecipesTests {
 			""";
 
 	@Test
-	@Tag("gate")
 	@Example(page = Page.RECIPES, section = "Webhook", classes = "PaymentWebhook")
 	void eventIsProcessedOnceDespiteDuplicatesAndFailures(ExampleProject project) {
 		ExampleInstance instance = project.start(WebApplicationType.SERVLET, List.of(Database.class), TIMEOUT);

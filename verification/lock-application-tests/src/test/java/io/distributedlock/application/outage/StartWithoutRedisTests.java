@@ -65,7 +65,6 @@ class StartWithoutRedisTests {
 	private final int port = FreePorts.reserve();
 
 	@Test
-	@Tag("gate")
 	void instancesBehaveAsInAnOutageAndThenExcludeEachOther(CapturedOutput output) throws Exception {
 		try (ConfigurableApplicationContext first = start(ENABLED, "--spring.main.web-application-type=servlet");
 				ConfigurableApplicationContext second = start(ENABLED)) {

@@ -78,7 +78,6 @@ class PoolWithoutAutoCommitTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "schema=shop", "connection-init-sql=SET search_path TO shop",
 			"schema=shop;transaction-isolation=TRANSACTION_REPEATABLE_READ" })
-	@Tag("gate")
 	void nobodyGetsALockThatTheOtherInstanceHolds(String pool) throws Exception {
 		execute("CREATE SCHEMA shop", "CREATE TABLE shop.stock (amount INT)", "INSERT INTO shop.stock VALUES (7)");
 		execute(statements("distributed_lock"));

@@ -55,7 +55,6 @@ class ReloadMatrixTests {
 	private long id;
 
 	@Test
-	@Tag("gate")
 	void sampleLosesNoChangeAndInventsNoConflict() {
 		check(false, true, 5);
 	}

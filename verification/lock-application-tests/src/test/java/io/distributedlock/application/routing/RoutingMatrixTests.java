@@ -32,7 +32,6 @@ class RoutingMatrixTests extends RoutedRequests {
 
 	private JdbcTemplate jdbc;
 
-	@Tag("gate")
 	@ParameterizedTest
 	@CsvSource({ "READ_ONLY_FLAG, true, 1", "LAZY_KEY, false, 5" })
 	void sampleIsTransparentAndFresh(Source source, boolean keepsConnection, int step) {

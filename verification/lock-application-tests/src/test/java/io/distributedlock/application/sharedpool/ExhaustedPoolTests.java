@@ -121,7 +121,6 @@ class ExhaustedPoolTests {
 	}
 
 	@Test
-	@Tag("gate")
 	void acquisitionsAndRenewalsInsideTransactionsWithoutAReserveNameTheDedicatedPool() {
 		this.application = new PoolApplication("distributed-lock.ttl=6s", "distributed-lock.wait-time=0s",
 				"spring.main.web-application-type=servlet", "spring.datasource.hikari.maximum-pool-size=1",

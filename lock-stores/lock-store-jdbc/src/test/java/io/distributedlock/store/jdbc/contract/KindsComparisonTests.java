@@ -48,7 +48,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * and demands the same answers and the same picture of the lock after each. Nothing
  * expires meanwhile. {@code -Dlock.test.seed} repeats a failed run.
  */
-@Tag("gate")
+@Tag("all")
 class KindsComparisonTests {
 
 	private static final Duration TTL = Duration.ofMinutes(5);
@@ -60,7 +60,6 @@ class KindsComparisonTests {
 	private static final int STEPS = 60;
 
 	@Test
-	@Tag("long")
 	void allKindsBehaveOnH2AsTheyDoInMemory() {
 		try (HikariDataSource pool = Databases.pool("jdbc:h2:mem:kinds", 20)) {
 			Databases.initialize(pool);

@@ -26,7 +26,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Every kind of lock, of three JVMs over one PostgreSQL.
  */
 @Isolated("many threads")
-@Tag("gate")
+@Tag("all")
 class KindsOnPostgresTests extends KindsContractTests {
 
 	private static PostgresServer server;

@@ -50,6 +50,7 @@ class DemotedPrimaryTests {
 
 	@ParameterizedTest
 	@CsvSource({ "lettuce,0", "lettuce,1", "jedis,0", "jedis,1" })
+	@Tag("long")
 	void connectionsToADemotedPrimaryAreReplaced(String client, int replicas) {
 		try (RedisGroup redis = RedisGroup.start(1); TcpProxy proxy = new TcpProxy(redis.servers().get(0).port())) {
 			try (StoreFixture jvm = new StoreFixture(

@@ -48,6 +48,7 @@ class JedisConnectionFaultTests {
 	private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
 	@Test
+	@Tag("long")
 	void callWithoutWaitTimeSucceedsAfterARestart() throws Exception {
 		try (RedisServerProcess redis = RedisServerProcess.start();
 				LockEngine engine = engine(store(factory(redis.port())).build())) {
@@ -60,6 +61,7 @@ class JedisConnectionFaultTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 0, 1 })
+	@Tag("long")
 	void acquireAndReleaseSucceedOnStaleConnections(int replicas) throws Exception {
 		try (RedisGroup group = RedisGroup.start(replicas);
 				LockEngine engine = engine(store(group.standalone("jedis")).waitReplicas(replicas).build())) {
@@ -68,6 +70,7 @@ class JedisConnectionFaultTests {
 	}
 
 	@Test
+	@Tag("long")
 	void redlockSucceedsOnStaleConnections() throws Exception {
 		try (RedisServerProcess a = RedisServerProcess.start();
 				RedisServerProcess b = RedisServerProcess.start();
@@ -83,6 +86,7 @@ class JedisConnectionFaultTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 0, 1 })
+	@Tag("long")
 	void callsUseTheOpenConnectionsAtMaxclients(int replicas) throws Exception {
 		try (RedisGroup group = RedisGroup.start(replicas);
 				LockEngine engine = engine(store(group.standalone("jedis")).waitReplicas(replicas).build())) {

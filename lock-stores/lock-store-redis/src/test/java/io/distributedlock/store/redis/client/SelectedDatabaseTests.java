@@ -60,6 +60,7 @@ class SelectedDatabaseTests {
 	}
 
 	@Test
+	@Tag("long")
 	void connectionsThatWaitForReplicasBehindSentinelsKeepTheDatabase() {
 		try (RedisGroup redis = RedisGroup.startWithSentinels(1)) {
 			RedisSentinelConfiguration group = new RedisSentinelConfiguration().master("main");
@@ -79,6 +80,7 @@ class SelectedDatabaseTests {
 	}
 
 	@Test
+	@Tag("long")
 	void deferredStartupKeepsTheDatabase() {
 		try (RedisServerProcess redis = RedisServerProcess.start()) {
 			RedisStandaloneConfiguration server = configuration(redis);

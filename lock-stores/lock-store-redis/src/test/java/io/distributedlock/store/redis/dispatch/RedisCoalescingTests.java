@@ -35,7 +35,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * Rule R8: operations that meet go out together, and do not harm each other.
  */
-@Tag("gate")
+@Tag("all")
 class RedisCoalescingTests {
 
 	private static final int THREADS = 64;

@@ -33,7 +33,7 @@ import static org.awaitility.Awaitility.await;
  * (rule R16). The stores run in a separate JVM, because a JVM selects its hosts file at
  * startup. Only Linux has the address 127.0.0.2 by default.
  */
-@Tag("gate")
+@Tag("all")
 @EnabledOnOs(OS.LINUX)
 class MovedHostNameTests {
 

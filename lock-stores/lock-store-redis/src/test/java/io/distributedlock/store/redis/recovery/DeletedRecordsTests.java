@@ -61,6 +61,7 @@ class DeletedRecordsTests {
 	}
 
 	@BothClients
+	@Tag("long")
 	void releasedDetachedLocksDoNotReturnAfterTheReleasingInstanceHasStopped(String client) {
 		LockEngine writer = this.deployment.instance(client, this.writerLink.port());
 		LockEngine other = this.deployment.instance(client, this.redis.port());

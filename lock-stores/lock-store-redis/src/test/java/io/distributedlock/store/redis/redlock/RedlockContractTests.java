@@ -14,7 +14,7 @@ import io.distributedlock.test.UnreliableNetworkContractTests;
 /**
  * The contract of all stores, on five servers.
  */
-@Tag("gate")
+@Tag("all")
 class RedlockContractTests extends LockStoreContractTests
 		implements RealTimeBench, InspectContractTests, UnreliableNetworkContractTests {
 

@@ -103,6 +103,7 @@ class RedlockQuorumTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 0, 1, 2 })
+	@Tag("long")
 	void allWorksWithAMinorityOfTheServersDown(int down) {
 		kill(down);
 		long last = 0;
@@ -122,6 +123,7 @@ class RedlockQuorumTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
+	@Tag("long")
 	void noCommandWaitsForAnUnavailableMinority(boolean frozen) {
 		// A command that waited for this timeout would exceed the limit of get().
 		Duration timeout = Duration.ofMinutes(5);
@@ -142,6 +144,7 @@ class RedlockQuorumTests {
 	}
 
 	@Test
+	@Tag("long")
 	void withThreeServersKilledAnAcquireFailsAtOnceAndLeavesNothingBehind() {
 		kill(3);
 		long start = System.nanoTime();
@@ -161,6 +164,7 @@ class RedlockQuorumTests {
 	}
 
 	@Test
+	@Tag("long")
 	void withThreeServersFrozenAnAcquireFailsInTimeAndLeavesNothingBehind() {
 		this.store = this.redlock.connect(this.redlock.builder().nodeTimeout(SHORT_TIMEOUT));
 		RedlockFixture.hold(this.store, LockKey.of("warm"), AttemptId.random());
@@ -191,6 +195,7 @@ class RedlockQuorumTests {
 	}
 
 	@Test
+	@Tag("long")
 	void theShorterTimeoutOfTheCommandCounts() {
 		this.redlock.servers().subList(0, 3).forEach((server) -> server.freeze());
 		long start = System.nanoTime();
@@ -243,6 +248,7 @@ class RedlockQuorumTests {
 	}
 
 	@Test
+	@Tag("long")
 	void whatDoesNotPassByItselfIsNotRetryable() {
 		this.redlock.servers().subList(0, 3).forEach((server) -> server.command("SET", "lock:mark", "spoilt"));
 		assertThatExceptionOfType(StoreException.class)

@@ -150,6 +150,7 @@ class RedlockRestoreRaceTests {
 	 */
 	@ParameterizedTest
 	@ValueSource(longs = { 1, 2 })
+	@Tag("long")
 	void lockThatHasEndedIsNeverRenewed(long seed) throws InterruptedException {
 		Random random = new Random(Seeds.fixed(seed));
 		RedlockLockStore other = connect();

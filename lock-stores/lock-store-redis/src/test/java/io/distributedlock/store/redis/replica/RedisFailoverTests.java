@@ -43,6 +43,7 @@ class RedisFailoverTests {
 	}
 
 	@Test
+	@Tag("long")
 	void anOldPrimaryThatWakesUpGrantsNothingIfItNeedsItsReplicas() {
 		try (FailoverExperiment experiment = new FailoverExperiment(Demand.ONE, true)) {
 			experiment.run(FAILOVERS);
@@ -55,6 +56,7 @@ class RedisFailoverTests {
 	}
 
 	@Test
+	@Tag("long")
 	void ofTwoHoldersThatAnOldPrimaryMakesTheFenceRefusesOne() {
 		try (FailoverExperiment experiment = new FailoverExperiment(Demand.NONE, true)) {
 			experiment.run(FAILOVERS);

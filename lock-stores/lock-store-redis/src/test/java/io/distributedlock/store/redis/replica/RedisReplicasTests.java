@@ -184,6 +184,7 @@ class RedisReplicasTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("long")
 	void renewalsDoNotStandInLineBehindCallsThatWantGrants(String client) {
 		// Too short for a renewal that waits for an earlier call.
 		Duration timeout = Duration.ofMillis(3700);
@@ -264,6 +265,7 @@ class RedisReplicasTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("long")
 	void scriptsThatTheServerForgotAreSentAgain(String client) {
 		try (StoreFixture one = connect(client, (store) -> store.waitReplicas(2))) {
 			for (int i = 0; i < 5; i++) {
@@ -277,6 +279,7 @@ class RedisReplicasTests {
 	}
 
 	@Test
+	@Tag("long")
 	void locksThatDemandNoReplicasNeverWait() {
 		try (StoreFixture one = connect("lettuce", (store) -> store.waitReplicas(0))) {
 			one.acquire(this.key, this.a);
@@ -287,6 +290,7 @@ class RedisReplicasTests {
 	}
 
 	@Test
+	@Tag("long")
 	void manyGrantsShareAWait() {
 		try (StoreFixture one = connect("lettuce", (store) -> store.waitReplicas(2))) {
 			List<CompletionStage<AcquireReply>> replies = new ArrayList<>();
@@ -302,6 +306,7 @@ class RedisReplicasTests {
 	}
 
 	@Test
+	@Tag("long")
 	void anEngineRefusesTheCallerAndLeavesNothingBehind() {
 		LockRequest request = LockRequest.of(this.key, LockSettings.NONE).withWaitTime(Duration.ZERO);
 		try (LockEngine engine = LockEngine.builder()

@@ -193,6 +193,7 @@ class SentinelConnectionTests {
 	}
 
 	@Test
+	@Tag("long")
 	void firstLockWaitsForASlowMajorityAndTheDisagreementIsReported() throws IOException {
 		RedisServerProcess lone = sentinel(this.former, 0);
 		try (TcpProxy first = slowSentinel(); TcpProxy second = slowSentinel(); StoreFixture store = connect()) {
@@ -249,6 +250,7 @@ class SentinelConnectionTests {
 	}
 
 	@Test
+	@Tag("long")
 	void twoNamesOfOneServerAreNoTie() throws IOException {
 		try (TcpProxy alias = new TcpProxy(this.current.port())) {
 			sentinel(this.current, 0);
@@ -310,6 +312,7 @@ class SentinelConnectionTests {
 	}
 
 	@Test
+	@Tag("long")
 	void hungAndStoppedSentinelsDoNotHideASwitch() throws IOException {
 		RedisServerProcess hung = sentinel(this.former, 0);
 		sentinel(this.former, 0).kill();

@@ -188,7 +188,6 @@ class RedisAclTests {
 	 */
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
-	@Tag("gate")
 	void eachCommandGetsItsOwnAnswerWhileTheSubscriptionIsRefusedAgainAndAgain(String client) {
 		permit(documented());
 		permit(List.of("-subscribe"));

@@ -164,7 +164,6 @@ class RedisShardsTests {
 	}
 
 	@Test
-	@Tag("gate")
 	void locksAreSharedWithClientsThatKnowTheCluster() {
 		try (StoreFixture one = StoreFixture.of(client("lettuce", service(UnaryOperator.identity())));
 				StoreFixture two = StoreFixture.of(redis.connections("lettuce"))) {
@@ -174,7 +173,6 @@ class RedisShardsTests {
 	}
 
 	@Test
-	@Tag("gate")
 	void instancesThatDoNotKnowOfTheShardsAreToldOf() {
 		try (RedisServerProcess server = RedisServerProcess.start();
 				ServiceProxy service = new ServiceProxy(List.of(server, server), UnaryOperator.identity());

@@ -28,7 +28,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Pools without auto-commit that choose a database by a statement. Another database has
  * tables of locks too.
  */
-@Tag("gate")
+@Tag("all")
 class BorrowedConnectionsTests {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(5);

@@ -26,7 +26,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * The statements of docs/reference/fencing.md, as they stand there, on MariaDB and with
  * its usual isolation, which is REPEATABLE READ.
  */
-@Tag("gate")
+@Tag("all")
 class FencingRecipeTests {
 
 	private static final Pattern STATEMENTS = Pattern

@@ -132,7 +132,6 @@ class ReserveTests {
 		}
 	}
 
-	@Tag("gate")
 	@ParameterizedTest
 	@ValueSource(strings = { "listen", "mysql" })
 	void lockedRowsDoNotDelayRenewalsOnTheReserve(String database) throws Exception {
@@ -203,7 +202,6 @@ class ReserveTests {
 		}
 	}
 
-	@Tag("gate")
 	@Test
 	void oneWaitingThreadDoesNotReceiveTheReserve() throws Exception {
 		start(Pool.HIKARI, "poll");
@@ -215,7 +213,6 @@ class ReserveTests {
 		join(waiting);
 	}
 
-	@Tag("gate")
 	@Test
 	void replacedWorkerReturnsItsConnectionAndEnds() throws Exception {
 		start(Pool.HIKARI, "poll");
@@ -303,7 +300,6 @@ class ReserveTests {
 		await().during(Duration.ofSeconds(3)).until(() -> !hasReserve());
 	}
 
-	@Tag("gate")
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
 	void reserveIsReturnedBeforeAFullPoolRemovesItAsAbandoned(boolean listen) throws Exception {
