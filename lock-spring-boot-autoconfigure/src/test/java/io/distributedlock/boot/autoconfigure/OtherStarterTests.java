@@ -41,7 +41,7 @@ import static org.mockito.Mockito.mock;
  * Tests the choice between an adapter and the bean of another starter, with the
  * auto-configurations that {@link EnableAutoConfiguration} selects and filters.
  */
-@Tag("gate")
+@Tag("all")
 @ExtendWith(OutputCaptureExtension.class)
 class OtherStarterTests {
 

@@ -75,6 +75,7 @@ class LeaderElectionTests {
 
 	@ParameterizedTest
 	@EnumSource(names = "JEDIS", mode = Mode.EXCLUDE)
+	@Tag("long")
 	void followerTakesOverOnStopAndOnClose(Store kind) {
 		ApplicationContextRunner application = withElection(servers.application(kind));
 		application.run((first) -> {

@@ -20,7 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @WebMvcTest(properties = "distributed-lock.store=redis")
 @AutoConfigureDistributedLock
 @Import({ LockedSlices.ShopController.class, LockedSlices.Shop.class })
-@Tag("gate")
+@Tag("all")
 class WebSliceTests {
 
 	@Autowired

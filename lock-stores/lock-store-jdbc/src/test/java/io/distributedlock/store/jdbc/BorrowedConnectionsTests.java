@@ -144,6 +144,7 @@ class BorrowedConnectionsTests {
 	}
 
 	@Test
+	@Tag("long")
 	void ofAnApplicationThatHasLostTheSchemaItselfLeadToTheSameLocks() throws SQLException {
 		HikariDataSource one = pool((pool) -> pool.setSchema("shop"));
 		HikariDataSource two = pool((pool) -> pool.setSchema("shop"));
@@ -179,6 +180,7 @@ class BorrowedConnectionsTests {
 
 	@ParameterizedTest
 	@CsvSource({ "DEFAULT, public", "shop, shop" })
+	@Tag("long")
 	void ofAPoolThatSetsNoSchemaUseTheSearchPathOfTheServer(String searchPath, String schema) throws SQLException {
 		server.query("ALTER DATABASE " + this.url.replaceAll(".*/|\\?.*", "") + " SET search_path TO " + searchPath);
 		StoreFixture holder = store(pool((pool) -> pool.setSchema(schema)));
@@ -191,6 +193,7 @@ class BorrowedConnectionsTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "SET TIME ZONE 'UTC'", "SELECT set_config('TimeZone', 'UTC', false)", "SET ROLE clerk",
 			"SET search_path TO public, shop", "SET application_name = 'shop'; SELECT current_database();" })
+	@Tag("long")
 	void ofAPoolWhoseStatementSelectsNoOtherSchemaStart(String statement) throws SQLException {
 		HikariDataSource pool = pool((settings) -> settings.setConnectionInitSql(statement));
 		forAll(pool, Connection::rollback);
@@ -202,6 +205,7 @@ class BorrowedConnectionsTests {
 	@ValueSource(strings = { "SET search_path TO SHOP, public", "SET SCHEMA 'shop'",
 			"SELECT set_config('search_path', 'shop', false)", "SELECT * FROM public.prepare_session()",
 			"SET TIME ZONE 'UTC'; DO $$ BEGIN PERFORM prepare_session(); END $$" })
+	@Tag("long")
 	void thatHaveLostTheSchemaOfAStatementFailTheStartup(String statement) throws SQLException {
 		try (HikariDataSource plain = Databases.pool(this.url, 1)) {
 			Databases.execute(plain, "CREATE FUNCTION prepare_session() RETURNS TEXT LANGUAGE sql"
@@ -214,6 +218,7 @@ class BorrowedConnectionsTests {
 	}
 
 	@Test
+	@Tag("long")
 	void ofAnotherPoolFailTheStartupOnlyIfItSelectsTheSchema() throws SQLException {
 		assertThat(store(druidAfterRollbacks("SET TIME ZONE 'UTC'")).acquire(LockKey.of("stock"), AttemptId.random()))
 			.isInstanceOf(Granted.class);
@@ -223,6 +228,7 @@ class BorrowedConnectionsTests {
 	}
 
 	@Test
+	@Tag("long")
 	void ofAnUnknownPoolFailTheStartupIfTheyHaveNoSchema() throws SQLException {
 		HikariDataSource pool = pool((settings) -> settings.setSchema("shop"));
 		forAll(pool, Connection::rollback);
@@ -254,6 +260,7 @@ class BorrowedConnectionsTests {
 	}
 
 	@Test
+	@Tag("long")
 	void areNotWaitedForAnyMoreWhenTheStoreHasStarted() {
 		HikariDataSource pool = pool((one) -> {
 			one.setMaximumPoolSize(1);
@@ -269,6 +276,7 @@ class BorrowedConnectionsTests {
 	}
 
 	@Test
+	@Tag("long")
 	void findTablesInSeveralSchemas() {
 		HikariDataSource pool = pool((path) -> path.setConnectionInitSql("SET search_path TO shop, public"));
 		try (HikariDataSource plain = Databases.pool(this.url, 1)) {

@@ -40,7 +40,6 @@ class OperatorRecipesTests {
 			"--management.endpoint.locks.access=unrestricted", "--logging.level.com.example.demo=info");
 
 	@Test
-	@Tag("gate")
 	@Example(page = Page.RECIPES, section = "Admin page", classes = "OrderLockController")
 	void adminPageShowsAndBreaksLock(ExampleProject project, CapturedOutput output) {
 		ExampleInstance instance = start(project, List.of());

@@ -92,6 +92,7 @@ class ConnectionFactoryAddressTests {
 	@ParameterizedTest
 	@MethodSource("constructors")
 	@SuppressWarnings("deprecation")
+	@Tag("long")
 	void everyPublicConstructor(Constructor<?> constructor) throws Exception {
 		Map<Class<?>, Supplier<Object>> arguments = Map.of(String.class, () -> HOST, int.class, server::port,
 				RedisConfiguration.class, this::standalone, RedisStandaloneConfiguration.class, this::standalone,

@@ -146,7 +146,6 @@ class ClusterMaintenanceTests {
 	}
 
 	@Test
-	@Tag("gate")
 	void locksSurviveAFailoverWhileTheirSlotIsHalfMoved() {
 		List<LockEngine> instances = instances(StoreFixture.TIMEOUT, UnaryOperator.identity());
 		List<LockEngine> rivals = instances(StoreFixture.TIMEOUT, UnaryOperator.identity());

@@ -19,7 +19,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Split votes while a server is down or slow (rule R10). {@link SplitVoteDrill} is the
  * long version.
  */
-@Tag("gate")
+@Tag("all")
 class SplitVoteTests {
 
 	private static final LockKey KEY = LockKey.of("job");
@@ -39,7 +39,6 @@ class SplitVoteTests {
 	 * server needs 54 % of the node timeout, and every quorum includes it if one of three
 	 * is dead.
 	 */
-	@Tag("long")
 	@ParameterizedTest
 	@CsvSource({ "lettuce,3,0", "jedis,3,0", "lettuce,3,1", "jedis,3,1", "lettuce,5,1" })
 	void splitVoteWithASlowServerHasAWinner(String client, int servers, int dead) throws Exception {
