@@ -1,5 +1,8 @@
 # Runs tests with Maven. Needs step.sh.
 
+# Maven compiles all Java tests again when a later step adds or omits the source directory of Kotlin.
+readonly REUSE_CLASSES=(${CI_SOURCES_UNCHANGED:+-Dmaven.compiler.useIncrementalCompilation=false})
+
 # Prints the end of the output of each test class that failed in the given log, and its seeds.
 show_output_of_failures() {
   local class file

@@ -12,5 +12,5 @@ esac
 require_history
 .ci/compile-release.sh "$work/release" || fail "the release could not be compiled"
 run_named_tests "$name" verification/lock-compatibility-tests 'io/distributedlock/compatibility/*Tests,KeyShapesTests' \
-  "-Dlock.test.release=$work/release" -Dlock.test.seconds=10 "-Dtest.tags=$tags"
+  "-Dlock.test.release=$work/release" -Dlock.test.seconds=10 "-Dtest.tags=$tags" "${REUSE_CLASSES[@]}"
 require_classes "$name" "${classes[@]}"

@@ -8,7 +8,8 @@ if [[ ${1:-} == failover ]]; then
   # overload two cores so much that a command takes up to a second.
   run_named_tests restoration :lock-store-redis DefaultsFailoverDrill,RollingRestartDrill -Dsurefire.jvm.args=-Xmx1g -Dtest.forks=1
   require_classes restoration {DefaultsFailover,RollingRestart}Drill
-  run_named_tests failover :lock-store-redis '*FailoverDrill,!DefaultsFailoverDrill' -Dsurefire.jvm.args=-Xmx1g
+  # With a third drill in parallel, the Cluster drill can exceed its time limit on two cores.
+  run_named_tests failover :lock-store-redis '*FailoverDrill,!DefaultsFailoverDrill' -Dsurefire.jvm.args=-Xmx1g -Dtest.forks=2
   require_classes failover {Sentinel,Cluster,GroupRestart}FailoverDrill
 else
   run_named_tests stress :lock-store-redis,:lock-store-jdbc,:lock-store-etcd 'EngineOn*Tests,RedlockEngineTests' -Dsurefire.jvm.args=-Xmx1g

@@ -19,9 +19,7 @@ case ${1:-} in
   gate)
     # The quick tests do not compile Kotlin, so a Kotlin test without the tag would never run.
     [[ -z $(git grep -L '@Tag("gate")' -- '*Tests.kt') ]] || fail 'add @Tag("gate") to each Kotlin test class'
-    # Maven would compile the Java tests again, because Kotlin adds a source directory.
-    run_tests gate "${MVN[@]}" verify '-Dtest.tags=(gate | !all) & !(${long.tags}) & !(${quick.tags})' \
-      ${CI_SOURCES_UNCHANGED:+-Dmaven.compiler.useIncrementalCompilation=false}
+    run_tests gate "${MVN[@]}" verify '-Dtest.tags=(gate | !all) & !(${long.tags}) & !(${quick.tags})' "${REUSE_CLASSES[@]}"
     ;;
   all)
     run_tests all "${MVN[@]}" verify -Pall "$FULL_TAGS & !release" -Dskip.release-tests -Dmaven.javadoc.skip
