@@ -16,7 +16,7 @@ import static org.awaitility.Awaitility.await;
  * Money that moves between accounts over three engines and one server, under locks of
  * every kind that are taken together.
  */
-@Tag("gate")
+@Tag("all")
 class TransferRaceTests {
 
 	private final InMemoryLockServer server = InMemoryLockServer.create();

@@ -177,7 +177,6 @@ class SessionTests {
 	}
 
 	@Test
-	@Tag("gate")
 	void closingAStoreWhoseLocksAreStillHeldLeavesThemUntilTheirTtlIsOver() throws Exception {
 		ZooKeeperLockStore store = this.cluster.store("jvm-1");
 		ZooKeeperLockStore other = this.cluster.store("jvm-2");

@@ -115,6 +115,7 @@ class JedisCallerThreadTests {
 	}
 
 	@Test
+	@Tag("long")
 	void blockedCallerReadsTheRepliesItself() throws Exception {
 		LockRequest request = LockRequest.of("order", 1).withTtl(Duration.ofMinutes(2));
 		Lease lease = whileReadingFromSocket(() -> this.engine.acquire(request), false);
@@ -123,6 +124,7 @@ class JedisCallerThreadTests {
 	}
 
 	@Test
+	@Tag("long")
 	void interruptDoesNotFailARelease() throws Exception {
 		Lease lease = this.engine.acquire(LockRequest.of("order", 1).withTtl(Duration.ofMinutes(2)));
 		assertThat(whileReadingFromSocket(() -> lease.release() && Thread.currentThread().isInterrupted(), true))
@@ -132,6 +134,7 @@ class JedisCallerThreadTests {
 	}
 
 	@Test
+	@Tag("long")
 	void asynchronousCallsDoNotBlock() {
 		Lease held = this.engine.acquire(LockRequest.of("order", 1).withTtl(Duration.ofMinutes(2)));
 		this.proxy.holdReplies();
@@ -147,6 +150,7 @@ class JedisCallerThreadTests {
 	}
 
 	@Test
+	@Tag("long")
 	void backgroundReleaseDoesNotBlock() {
 		Lease lease = this.engine.acquire(LockRequest.of(LockKey.of("order", 1),
 				LockSettings.NONE.withTtl(Duration.ofMinutes(2)).withBackgroundRelease(true)));
@@ -158,6 +162,7 @@ class JedisCallerThreadTests {
 	}
 
 	@Test
+	@Tag("long")
 	void storeThatDelegatesIsNotBlocked() {
 		this.proxy.holdReplies();
 		try (LockStore composite = InMemoryLockServer.create().connect("composite")) {
@@ -183,6 +188,7 @@ class JedisCallerThreadTests {
 	}
 
 	@Test
+	@Tag("long")
 	void silentServerIsAnOutageAfterTheTimeoutOfTheCommand() {
 		this.proxy.holdReplies();
 		// The timeout is a sixth of the ttl, far below the timeout of the connection.

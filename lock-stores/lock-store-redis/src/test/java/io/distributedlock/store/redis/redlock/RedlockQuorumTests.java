@@ -205,6 +205,7 @@ class RedlockQuorumTests {
 	}
 
 	@Test
+	@Tag("long")
 	void aServerRestartedEmptyDoesNotLowerTheToken() {
 		// Far above the clock, so that only marks can keep tokens from falling.
 		long future = System.currentTimeMillis() * 1000 + 3_600_000_000L;
