@@ -74,12 +74,18 @@ final class Workload {
 		acquired.ifPresent((held) -> {
 			acquired(held, now);
 			Announcement last = this.announcement.get();
-			if (last != null && now - last.at() >= 0 && !held.isStoredOn().test(last.primary())) {
+			if (last != null && now - last.at() >= 0 && !held.isStoredOn().test(last.primary()) && isCurrent(last)) {
 				grantedByFormerPrimary(last.resuming() ? 0 : now - last.at());
 			}
 			LockSupport.parkNanos(STEP);
 			release(held);
 		});
+	}
+
+	// The next failover can remove the record from that primary during the lookup.
+	private boolean isCurrent(Announcement earlier) {
+		Announcement current = this.announcement.get();
+		return current != null && current.primary() == earlier.primary();
 	}
 
 	private synchronized void acquired(Held held, long now) {
