@@ -26,6 +26,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.io.ByteArrayResource;
+import org.springframework.core.io.InputStreamSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -133,6 +135,8 @@ class KeptKeyValuesTests {
 	@Test
 	void methodOfABeanIsNoConcatenation() {
 		assertThat(key(kept("texts", "@keys.concat(#a, #b)"), "a", "b").parts()).containsExactly("a:b");
+		assertThat(key(kept("three", "@keys.concat(#a, #b)"), "a", null, "c"))
+			.isEqualTo(key(plain("three", "@keys.concat(#a, #b)"), "a", null, "c"));
 	}
 
 	@Test
@@ -278,6 +282,8 @@ class KeptKeyValuesTests {
 		Request id = new Request(1L, null);
 		assertThat(rejection(kept("onBehalf", "#request"), id, new Label("a", "b"))).contains("is null or empty");
 		assertThat(rejection(kept("command", "#request"), id, new Refund())).contains("is null or empty");
+		assertThat(rejection(kept("upload", "#request"), id, new ByteArrayResource(new byte[1])))
+			.contains("is null or empty");
 	}
 
 	private static void assertDistinct(LockOperation operation, Stream<Object[]> calls) {
@@ -391,6 +397,9 @@ class KeptKeyValuesTests {
 		}
 
 		public void command(Request request, Command command) {
+		}
+
+		public void upload(Request request, InputStreamSource file) {
 		}
 
 		public void single(Request request) {

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.expression.TypedValue;
 import org.springframework.expression.spel.ExpressionState;
 import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.BeanReference;
 import org.springframework.expression.spel.ast.CompoundExpression;
 import org.springframework.expression.spel.ast.ConstructorReference;
 import org.springframework.expression.spel.ast.Elvis;
@@ -73,8 +74,7 @@ final class InspectedValue extends SpelNodeImpl {
 			case InlineList _ -> new InlineList(start, end, children(tree, 0, scope));
 			case Ternary _ -> new Ternary(start, end, children(tree, 1, scope.under(tree.getChild(0))));
 			case Elvis _ -> new Elvis(start, end, children(tree, 1, scope));
-			case MethodReference call -> new MethodReference(call.isNullSafe(), call.getName(), start, end,
-					children(call, firstPrintedArgument(call), scope));
+			case MethodReference call -> copyCall(call, firstPrintedArgument(call), scope);
 			case ConstructorReference _ when Operands.createsBuilder(tree) && tree.getChildCount() == 2 ->
 				new ConstructorReference(start, end, (SpelNodeImpl) tree.getChild(0),
 						inspected(tree.getChild(1), scope));
@@ -83,6 +83,11 @@ final class InspectedValue extends SpelNodeImpl {
 			case CompoundExpression _ -> copyPath(KeyConcatenation.children(tree), scope);
 			default -> (SpelNodeImpl) tree;
 		};
+	}
+
+	private static SpelNodeImpl copyCall(MethodReference call, int firstValue, Scope scope) {
+		return new MethodReference(call.isNullSafe(), call.getName(), call.getStartPosition(), call.getEndPosition(),
+				children(call, firstValue, scope));
 	}
 
 	// Objects.toString(value, default) handles a missing value.
@@ -95,6 +100,11 @@ final class InspectedValue extends SpelNodeImpl {
 		List<SpelNodeImpl> copy = new ArrayList<>();
 		for (int i = 0; i < steps.size(); i++) {
 			SpelNode step = steps.get(i);
+			// A method of a bean is not that of a String, whatever its name is.
+			if (i == 1 && steps.getFirst() instanceof BeanReference && step instanceof MethodReference call) {
+				copy.add(copyCall(call, call.getChildCount(), scope));
+				continue;
+			}
 			if (step instanceof MethodReference call && call.getName().equals("concat") && i > 0) {
 				copy.clear();
 				copy.add(inspected(Operands.path(steps.subList(0, i)), scope));

@@ -177,8 +177,9 @@ public final class KeptKey {
 
 	// Frameworks pass the context of a call as interfaces, such as HttpServletRequest.
 	private static boolean describesCaller(Class<?> type) {
-		return type == Locale.class || (type.isInterface() && !type.isSealed()
-				&& !type.getName().startsWith("java.util.") && !KeyText.isScalar(type));
+		return type == Locale.class
+				|| (type.isInterface() && !type.isSealed() && !type.getName().startsWith("java.util.")
+						&& !KeyText.isScalar(type) && !RequestDigest.isUpload(type));
 	}
 
 	private boolean hasValue(@Nullable Object argument) {

@@ -110,6 +110,13 @@ final class RequestDigest implements LockExpression.Evaluator {
 		}
 	}
 
+	/**
+	 * Returns whether a type is a file or a stream of the request's content.
+	 */
+	static boolean isUpload(Class<?> type) {
+		return InputStreamSource.class.isAssignableFrom(type) || isA(type, STREAMED.asMatchPredicate());
+	}
+
 	static boolean isA(@Nullable Class<?> type, Predicate<String> name) {
 		return type != null && (name.test(type.getName()) || isA(type.getSuperclass(), name)
 				|| Arrays.stream(type.getInterfaces()).anyMatch((parent) -> isA(parent, name)));
