@@ -7,7 +7,6 @@ import java.lang.classfile.ClassModel;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.MethodModel;
 import java.lang.classfile.constantpool.ClassEntry;
-import java.lang.constant.ClassDesc;
 import java.lang.constant.MethodTypeDesc;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -41,11 +40,6 @@ final class ClassFiles {
 
 	static String internalName(Class<?> type) {
 		return type.getName().replace('.', '/');
-	}
-
-	static String internalName(ClassDesc type) {
-		String descriptor = type.descriptorString();
-		return type.isClassOrInterface() ? descriptor.substring(1, descriptor.length() - 1) : descriptor;
 	}
 
 	/**

@@ -59,7 +59,7 @@ public record PrivateField(String type, String name) {
 
 	private IllegalStateException unsupported(Exception cause) {
 		return new IllegalStateException("Distributed locks cannot read " + this.type + "." + this.name
-				+ " in this version of Spring, so they cannot protect transactions. Upgrade the lock library, or use a"
+				+ " in this version of Spring, so a safety check cannot run. Upgrade the lock library, or use a"
 				+ " version of Spring Boot that it supports.", cause);
 	}
 

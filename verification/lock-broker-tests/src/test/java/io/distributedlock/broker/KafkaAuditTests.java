@@ -3,13 +3,12 @@ package io.distributedlock.broker;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockException;
-import io.distributedlock.LockRequest;
-import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.DistributedLockAspectAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.InvalidDistributedLockException;
+import io.distributedlock.spring.OnFailure;
 import io.distributedlock.test.InMemoryLockServer;
 import io.distributedlock.testsupport.FreePorts;
 import org.junit.jupiter.api.Tag;
@@ -17,13 +16,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Mono;
 
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Lazy;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.annotation.KafkaListenerConfigurer;
 import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
@@ -40,8 +39,7 @@ import org.springframework.util.backoff.FixedBackOff;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Tests which Kafka listeners fail startup. No container is started. The tests also
- * notice if Spring Kafka renames a private member that the check reads.
+ * Tests which Kafka listeners fail startup. No container is started.
  */
 @Tag("all")
 class KafkaAuditTests {
@@ -52,18 +50,22 @@ class KafkaAuditTests {
 		.withPropertyValues("spring.kafka.listener.auto-startup=false", "spring.kafka.consumer.group-id=shop",
 				"spring.kafka.bootstrap-servers=127.0.0.1:" + FreePorts.reserve())
 		.withBean(LockStore.class, () -> InMemoryLockServer.create().connect("shop"))
-		.withBean(Shipments.class)
-		.withBean(Facade.class);
+		.withBean(Shipments.class);
 
 	@ParameterizedTest
-	@ValueSource(classes = { Locked.class, Delegating.class, LazilyDelegating.class, WithTemplate.class,
-			WithExpression.class })
-	void listenerThatCanFailWithALockExceptionIsRejected(Class<?> listener) {
+	@ValueSource(classes = { Locked.class, WithExpression.class, Inheriting.class })
+	void lockedListenerMethodIsRejected(Class<?> listener) {
 		assertRejected(this.runner.withBean(listener));
 	}
 
 	@Test
-	void listenersThatReceiveNoLockExceptionStart() {
+	void remedyForAnAsynchronousListenerMakesItSynchronous() {
+		this.runner.withBean(Asynchronous.class)
+			.run((context) -> assertThat(context).getFailure().hasMessageContaining("Make the listener synchronous"));
+	}
+
+	@Test
+	void otherListenersStart() {
 		assertStarts(this.runner.withBean(Harmless.class));
 		assertStarts(this.runner.withBean(Locked.class).withPropertyValues("distributed-lock.enabled=false"));
 	}
@@ -133,24 +135,6 @@ class KafkaAuditTests {
 		public void update(String id) {
 		}
 
-		@DistributedLock(name = "shipment", key = "#id", fallback = "park")
-		public void updateOrPark(String id) {
-		}
-
-		void park(String id, LockException ex) {
-		}
-
-		public void log(String id) {
-		}
-
-	}
-
-	record Facade(Shipments shipments) {
-
-		void update(String id) {
-			this.shipments.update(id);
-		}
-
 	}
 
 	static class Locked {
@@ -171,74 +155,46 @@ class KafkaAuditTests {
 
 	}
 
-	record Delegating(Facade facade) {
+	static class Asynchronous {
 
 		@KafkaListener(topics = "shipments")
-		void on(String id) {
-			try {
-				process(id);
-			}
-			catch (IllegalArgumentException ex) {
-				throw new IllegalStateException(ex);
-			}
-		}
-
-		private void process(String id) {
-			if (id.isEmpty()) {
-				process("unknown");
-			}
-			this.facade.update(id);
+		@DistributedLock(name = "shipment", key = "#id")
+		public Mono<Void> on(String id) {
+			return Mono.empty();
 		}
 
 	}
 
-	static class LazilyDelegating {
+	static class Inheriting extends Locked {
 
-		@Lazy
+	}
+
+	static class Harmless {
+
 		@Autowired
 		Shipments shipments;
 
 		@KafkaListener(topics = "shipments")
-		void on(String id) {
+		public void delegate(String id) {
 			this.shipments.update(id);
 		}
 
-	}
-
-	record WithTemplate(LockTemplate locks) {
-
 		@KafkaListener(topics = "shipments")
-		void on(String id) {
-			this.locks.execute(LockRequest.of("shipment", id), (_) -> id);
+		@DistributedLock(name = "shipment", key = "#id", fallback = "park")
+		public void updateOrPark(String id) {
 		}
 
-	}
-
-	record Harmless(Shipments shipments) {
-
-		@KafkaListener(topics = "shipments")
-		void log(String id) {
-			this.shipments.log(id);
+		void park(String id, LockException ex) {
 		}
 
 		@KafkaListener(topics = "shipments")
-		void park(String id) {
-			this.shipments.updateOrPark(id);
+		@DistributedLock(name = "refresh", key = "#id", onFailure = OnFailure.SKIP)
+		public void updateOrSkip(String id) {
 		}
 
 		@KafkaListener(topics = "shipments")
-		void handle(String id) {
-			try {
-				this.shipments.update(id);
-			}
-			catch (LockException ex) {
-				this.shipments.log(id);
-			}
-		}
-
-		@KafkaListener(topics = "shipments")
-		void submit(String id) {
-			Thread.startVirtualThread(() -> this.shipments.update(id));
+		@DistributedLock(name = "payment", key = "#id", keepFor = "1m")
+		public void once(String id) {
 		}
 
 	}

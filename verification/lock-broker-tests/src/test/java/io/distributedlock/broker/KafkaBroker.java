@@ -34,6 +34,9 @@ final class KafkaBroker implements AutoCloseable {
 			log.cleaner.dedupe.buffer.size=4000000
 			offsets.topic.num.partitions=1
 			offsets.topic.replication.factor=1
+			transaction.state.log.num.partitions=1
+			transaction.state.log.replication.factor=1
+			transaction.state.log.min.isr=1
 			group.initial.rebalance.delay.ms=0
 			auto.create.topics.enable=false
 			""";
@@ -62,6 +65,10 @@ final class KafkaBroker implements AutoCloseable {
 				.toCompletableFuture()
 				.join();
 		}
+	}
+
+	String address() {
+		return this.address;
 	}
 
 	String property() {

@@ -88,6 +88,7 @@ record Cell(String boot, String store, String variant, Set<Option> options) {
 			case COROUTINES -> "org.jetbrains.kotlinx:kotlinx-coroutines-reactor";
 			case SHEDLOCK -> "net.javacrumbs.shedlock:shedlock-spring:" + contemporary("6.10.0", "7.12.0");
 			case INTEGRATION -> STARTER + "integration";
+			case KAFKA -> "org.springframework.kafka:spring-kafka";
 			case JEDIS -> "redis.clients:jedis";
 			case REDISSON -> "org.redisson:redisson-spring-boot-starter:"
 					+ contemporary("3.52.0", this.boot.startsWith("4.0.") ? "4.0.0" : "4.9.0");
@@ -112,7 +113,7 @@ record Cell(String boot, String store, String variant, Set<Option> options) {
 	enum Option {
 
 		ACTUATOR, MICROMETER, MVC, WEBFLUX, SECURITY, TRANSACTIONS, JPA, KOTLIN, COROUTINES, SHEDLOCK, INTEGRATION,
-		JEDIS, REDISSON
+		KAFKA, JEDIS, REDISSON
 
 	}
 
