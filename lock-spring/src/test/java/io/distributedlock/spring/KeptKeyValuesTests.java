@@ -140,6 +140,11 @@ class KeptKeyValuesTests {
 	}
 
 	@Test
+	void beanCanHashAValue() {
+		assertThat(key(kept("texts", "@keys.hash(#a)"), "a", "b").parts()).containsExactly("ha");
+	}
+
+	@Test
 	void keyWithTenOptionalValuesIsAccepted() {
 		String key = IntStream.range(0, 10)
 			.mapToObj((i) -> " + (#b == null ? '' : ':%d=' + #b)".formatted(i))

@@ -129,6 +129,10 @@ public final class KeyShapes {
 			return first + ":" + second;
 		}
 
+		public String hash(String text) {
+			return "h" + text;
+		}
+
 		public String getTenant() {
 			return "acme";
 		}

@@ -101,7 +101,8 @@ final class KeyCalls {
 		return (context, target, arguments) -> {
 			// The executor converts the arguments in place.
 			List<@Nullable Object> operands = new ArrayList<>(Arrays.asList(arguments));
-			if (instance) {
+			// In @hasher.hash(#email), the receiver is not hashed.
+			if (instance && !(HASHES.contains(name) && arguments.length > 0)) {
 				operands.add(target);
 			}
 			try {
