@@ -12,7 +12,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 import io.distributedlock.Lease;
-import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.DistributedLockAspectAutoConfiguration;
@@ -288,14 +287,12 @@ class KafkaRetryTests {
 
 		@KafkaListener(id = "duplicates", topics = "duplicates", batch = "true")
 		void pay(List<String> ids) {
-			for (String id : ids) {
+			for (int i = 0; i < ids.size(); i++) {
 				try {
-					this.shipments.pay(id);
+					this.shipments.pay(ids.get(i));
 				}
-				catch (LockNotAcquiredException ex) {
-					if (!ex.earlierCallCompleted()) {
-						throw ex;
-					}
+				catch (RuntimeException ex) {
+					throw new BatchListenerFailedException(ex.getMessage(), ex, i);
 				}
 			}
 		}

@@ -13,7 +13,9 @@ import org.springframework.kafka.config.AbstractKafkaListenerContainerFactory;
 import org.springframework.kafka.config.ContainerCustomizer;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
+import org.springframework.kafka.listener.AfterRollbackProcessor;
 import org.springframework.kafka.listener.CommonErrorHandler;
+import org.springframework.kafka.listener.DefaultAfterRollbackProcessor;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
@@ -24,6 +26,8 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 final class KafkaContainers implements BeanPostProcessor, SmartInitializingSingleton {
 
 	private final ListableBeanFactory beans;
+
+	private volatile boolean initialized;
 
 	KafkaContainers(ListableBeanFactory beans) {
 		this.beans = beans;
@@ -40,9 +44,9 @@ final class KafkaContainers implements BeanPostProcessor, SmartInitializingSingl
 		return bean;
 	}
 
-	// The factory of a registered container need not be a bean.
 	@Override
 	public void afterSingletonsInstantiated() {
+		this.initialized = true;
 		registered(this.beans).forEach(KafkaContainers::protect);
 	}
 
@@ -56,7 +60,7 @@ final class KafkaContainers implements BeanPostProcessor, SmartInitializingSingl
 	}
 
 	@SuppressWarnings("unchecked")
-	private static <K, V, C extends AbstractMessageListenerContainer<K, V>> void protectProducts(
+	private <K, V, C extends AbstractMessageListenerContainer<K, V>> void protectProducts(
 			AbstractKafkaListenerContainerFactory<C, K, V> factory) {
 		ContainerCustomizer<K, V, C> declared = (@Nullable ContainerCustomizer<K, V, C>) KafkaField.CUSTOMIZER
 			.read(factory);
@@ -64,7 +68,12 @@ final class KafkaContainers implements BeanPostProcessor, SmartInitializingSingl
 			if (declared != null) {
 				declared.configure(container);
 			}
-			protect(container);
+			// During startup, the container of an endpoint is protected with all
+			// registered
+			// ones, after the application has finished configuring it.
+			if (this.initialized || container.getContainerProperties().getMessageListener() == null) {
+				protect(container);
+			}
 		});
 	}
 
@@ -74,14 +83,17 @@ final class KafkaContainers implements BeanPostProcessor, SmartInitializingSingl
 			return;
 		}
 		CommonErrorHandler handler = container.getCommonErrorHandler();
-		if (handler == null && !hasTransactions(container)) {
+		boolean transactional = hasTransactions(container);
+		if (handler == null && !transactional) {
 			container.setCommonErrorHandler(new RetryingErrorHandler(new DefaultErrorHandler(), false));
 		}
 		else if (handler != null && KafkaErrorHandlers.discards(handler)) {
 			container.setCommonErrorHandler(new RetryingErrorHandler(handler, true));
 		}
-		if (KafkaErrorHandlers.discards(container.getAfterRollbackProcessor())) {
-			container.setAfterRollbackProcessor(new RetryingRollbackProcessor<>(container.getAfterRollbackProcessor()));
+		AfterRollbackProcessor<? super K, ? super V> current = container.getAfterRollbackProcessor();
+		if (transactional && current instanceof DefaultAfterRollbackProcessor<? super K, ? super V> processor
+				&& KafkaErrorHandlers.discards(processor)) {
+			container.setAfterRollbackProcessor(new RetryingRollbackProcessor<>(processor));
 		}
 	}
 

@@ -1,20 +1,28 @@
 package io.distributedlock.boot.autoconfigure.kafka;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 
 import io.distributedlock.LockException;
+import io.distributedlock.LockKey;
+import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.LockNotAcquiredException.Reason;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
 
 import org.springframework.kafka.listener.CommonDelegatingErrorHandler;
 import org.springframework.kafka.listener.CommonLoggingErrorHandler;
 import org.springframework.kafka.listener.DefaultAfterRollbackProcessor;
 import org.springframework.kafka.listener.DefaultErrorHandler;
+import org.springframework.util.backoff.BackOff;
 import org.springframework.util.backoff.FixedBackOff;
 
 /**
  * Recognizes the error handlers and rollback processors of Spring Kafka that are certain
- * to discard a record without a delay. A delay or any code of the application, such as a
- * recoverer, counts as its decision.
+ * to discard a record without a delay. A delay, a rule for lock exceptions, or any code
+ * of the application, such as a recoverer, counts as its decision.
  */
 final class KafkaErrorHandlers {
 
@@ -29,7 +37,9 @@ final class KafkaErrorHandlers {
 					&& discards(KafkaField.DEFAULT_DELEGATE.require(handler));
 		}
 		if (type == DefaultErrorHandler.class || type == DefaultAfterRollbackProcessor.class) {
-			return hasNoDelay(handler) && hasNoCallback(handler);
+			// A mock has no tracker.
+			return KafkaField.TRACKER.read(handler) != null && hasNoDelay(handler) && hasNoCallback(handler)
+					&& !excludesContention(handler);
 		}
 		return type == CommonLoggingErrorHandler.class;
 	}
@@ -52,6 +62,20 @@ final class KafkaErrorHandlers {
 	private static List<Class<?>> callbacks(Object handler) {
 		return List.of(tracked(KafkaField.RECOVERER, handler).getClass(),
 				KafkaField.BACK_OFF_FUNCTION.require(handler).getClass());
+	}
+
+	// A handler that retries only some listed exceptions has not decided about locks.
+	private static boolean excludesContention(Object handler) {
+		return isRetried(new RuntimeException(), handler)
+				&& !isRetried(new LockNotAcquiredException(LockKey.of("example"), Reason.BUSY, Duration.ZERO, ""),
+						handler);
+	}
+
+	// Without callbacks, the function returns a back-off only to prevent retries.
+	@SuppressWarnings("unchecked")
+	private static boolean isRetried(Exception failure, Object handler) {
+		var function = (BiFunction<Object, Exception, @Nullable BackOff>) tracked(KafkaField.CLASSIFIER, handler);
+		return function.apply(new ConsumerRecord<>("example", 0, 0, "", ""), failure) == null;
 	}
 
 	private static Object tracked(KafkaField field, Object handler) {

@@ -25,6 +25,8 @@ enum KafkaField {
 
 	BACK_OFF("listener.FailedRecordTracker", "backOff"),
 
+	CLASSIFIER("listener.FailedRecordTracker", "backOffFunction"),
+
 	RECOVERER("listener.FailedRecordTracker", "recoverer"),
 
 	RETRY_LISTENERS("listener.FailedRecordTracker", "retryListeners"),

@@ -14,8 +14,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import org.springframework.kafka.listener.DeliveryAttemptAware;
 import org.springframework.kafka.listener.FailedRecordProcessor;
 import org.springframework.kafka.listener.MessageListenerContainer;
+import org.springframework.kafka.support.TopicPartitionOffset;
 import org.springframework.util.backoff.BackOff;
 import org.springframework.util.backoff.ExponentialBackOff;
 
@@ -62,6 +64,13 @@ final class ListenerFailures {
 						+ " To limit the retries, declare an error handler with a back-off and a dead-letter topic. {}",
 				container.getListenerId(), cause.getMessage()));
 		return unavailable.isPresent();
+	}
+
+	/**
+	 * Returns the number of an attempt whose predecessors two handlers have counted.
+	 */
+	static int deliveryAttempt(TopicPartitionOffset record, DeliveryAttemptAware first, DeliveryAttemptAware second) {
+		return first.deliveryAttempt(record) + second.deliveryAttempt(record) - 1;
 	}
 
 	static Optional<Throwable> findDuplicate(@Nullable Exception failure) {

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import org.springframework.core.log.LogAccessor;
 import org.springframework.kafka.KafkaException;
 import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.kafka.listener.CommonContainerStoppingErrorHandler;
@@ -18,6 +19,7 @@ import org.springframework.kafka.listener.CommonDelegatingErrorHandler;
 import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.MessageListenerContainer;
+import org.springframework.kafka.listener.SeekUtils;
 import org.springframework.kafka.support.TopicPartitionOffset;
 
 /**
@@ -54,27 +56,34 @@ final class RetryingErrorHandler extends CommonDelegatingErrorHandler {
 	@Override
 	public void handleRemaining(Exception failure, List<ConsumerRecord<?, ?>> records, Consumer<?, ?> consumer,
 			MessageListenerContainer container) {
+		if (belongsToRollback(container)) {
+			// The rollback processor will receive only the first record.
+			SeekUtils.doSeeksToBegin(records.subList(1, records.size()), consumer, new LogAccessor(getClass()));
+			throw unchecked(failure);
+		}
 		select(failure, container).handleRemaining(failure, records, consumer, container);
 	}
 
 	private CommonErrorHandler select(Exception failure, MessageListenerContainer container) {
-		leaveToRollback(failure, container);
 		return ListenerFailures.requiresRetry(failure, container) ? this.retries : this.original;
 	}
 
 	// A container with transactions has no default handler. It may have received its
 	// transaction manager after this one.
-	private void leaveToRollback(Exception failure, MessageListenerContainer container) {
-		if (!this.declared && KafkaContainers.hasTransactions(container)) {
-			throw (failure instanceof RuntimeException unchecked) ? unchecked
-					: new KafkaException("The listener has failed", failure);
-		}
+	private boolean belongsToRollback(MessageListenerContainer container) {
+		return !this.declared && KafkaContainers.hasTransactions(container);
+	}
+
+	private static RuntimeException unchecked(Exception failure) {
+		return (failure instanceof RuntimeException ex) ? ex : new KafkaException("The listener has failed", failure);
 	}
 
 	@Override
 	public void handleBatch(Exception failure, ConsumerRecords<?, ?> records, Consumer<?, ?> consumer,
 			MessageListenerContainer container, Runnable listener) {
-		leaveToRollback(failure, container);
+		if (belongsToRollback(container)) {
+			throw unchecked(failure);
+		}
 		Batch batch = new Batch(records, consumer, container, listener, failure);
 		batch.abortIfLockFailed();
 		this.original.handleBatch(failure, records, consumer, container, batch);
@@ -107,7 +116,7 @@ final class RetryingErrorHandler extends CommonDelegatingErrorHandler {
 
 	@Override
 	public int deliveryAttempt(TopicPartitionOffset record) {
-		return this.original.deliveryAttempt(record);
+		return ListenerFailures.deliveryAttempt(record, this.original, this.retries);
 	}
 
 	@Override
@@ -174,8 +183,8 @@ final class RetryingErrorHandler extends CommonDelegatingErrorHandler {
 		private void stop(Exception last, Throwable duplicate) {
 			logger.error(
 					"The Kafka listener '{}' is stopped, because its whole batch would be discarded for one duplicate."
-							+ " In the listener, catch LockNotAcquiredException for each record, and rethrow it unless"
-							+ " earlierCallCompleted() is true. {}",
+							+ " In the listener, catch the exception of each record, and throw"
+							+ " new BatchListenerFailedException(ex.getMessage(), ex, indexOfTheRecord). {}",
 					this.container.getListenerId(), duplicate.getMessage());
 			pass(last, new CommonContainerStoppingErrorHandler());
 		}

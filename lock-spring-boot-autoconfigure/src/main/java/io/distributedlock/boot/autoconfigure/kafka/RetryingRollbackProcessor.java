@@ -9,7 +9,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.springframework.kafka.listener.AfterRollbackProcessor;
 import org.springframework.kafka.listener.ContainerProperties.EOSMode;
 import org.springframework.kafka.listener.DefaultAfterRollbackProcessor;
+import org.springframework.kafka.listener.DeliveryAttemptAware;
 import org.springframework.kafka.listener.MessageListenerContainer;
+import org.springframework.kafka.support.TopicPartitionOffset;
 
 /**
  * The equivalent of {@link RetryingErrorHandler} for a container with transactions.
@@ -17,14 +19,14 @@ import org.springframework.kafka.listener.MessageListenerContainer;
  * @param <K> the type of the keys
  * @param <V> the type of the values
  */
-final class RetryingRollbackProcessor<K, V> implements AfterRollbackProcessor<K, V> {
+final class RetryingRollbackProcessor<K, V> implements AfterRollbackProcessor<K, V>, DeliveryAttemptAware {
 
-	private final AfterRollbackProcessor<K, V> retries = ListenerFailures
+	private final DefaultAfterRollbackProcessor<K, V> retries = ListenerFailures
 		.retryingAll(new DefaultAfterRollbackProcessor<K, V>(ListenerFailures.backOff()));
 
-	private final AfterRollbackProcessor<K, V> original;
+	private final DefaultAfterRollbackProcessor<K, V> original;
 
-	RetryingRollbackProcessor(AfterRollbackProcessor<K, V> original) {
+	RetryingRollbackProcessor(DefaultAfterRollbackProcessor<K, V> original) {
 		this.original = original;
 	}
 
@@ -42,6 +44,11 @@ final class RetryingRollbackProcessor<K, V> implements AfterRollbackProcessor<K,
 
 	private AfterRollbackProcessor<K, V> select(Exception failure, MessageListenerContainer container) {
 		return ListenerFailures.requiresRetry(failure, container) ? this.retries : this.original;
+	}
+
+	@Override
+	public int deliveryAttempt(TopicPartitionOffset record) {
+		return ListenerFailures.deliveryAttempt(record, this.original, this.retries);
 	}
 
 	@Override

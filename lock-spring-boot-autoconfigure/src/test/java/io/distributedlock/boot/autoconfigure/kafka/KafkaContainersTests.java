@@ -29,14 +29,19 @@ import org.springframework.kafka.annotation.EnableKafka;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
+import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.listener.CommonDelegatingErrorHandler;
 import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.CommonLoggingErrorHandler;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
+import org.springframework.kafka.listener.ContainerProperties.EOSMode;
 import org.springframework.kafka.listener.DefaultErrorHandler;
+import org.springframework.kafka.support.TopicPartitionOffset;
 import org.springframework.kafka.transaction.KafkaAwareTransactionManager;
+import org.springframework.messaging.handler.annotation.support.DefaultMessageHandlerMethodFactory;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.backoff.BackOffExecution;
 import org.springframework.util.backoff.FixedBackOff;
 
@@ -78,11 +83,51 @@ class KafkaContainersTests {
 	}
 
 	@Test
-	void handlerWithADelayOrARecovererIsKept() {
-		for (CommonErrorHandler handler : List.of(new DefaultErrorHandler(new FixedBackOff(1000, 3)),
+	void handlerThatExpressesADecisionIsKept() {
+		DefaultErrorHandler skipping = new DefaultErrorHandler();
+		skipping.addNotRetryableExceptions(LockNotAcquiredException.class);
+		for (CommonErrorHandler handler : List.of(skipping, mock(DefaultErrorHandler.class),
+				new DefaultErrorHandler(new FixedBackOff(1000, 3)),
 				new DefaultErrorHandler((record, _) -> record.value()))) {
 			assertThat(protect(handler)).isSameAs(handler);
 		}
+	}
+
+	@Test
+	void handlerThatRetriesOnlyOtherExceptionsAlsoRetriesContention() {
+		DefaultErrorHandler handler = new DefaultErrorHandler();
+		handler.defaultFalse();
+		handler.addRetryableExceptions(ArithmeticException.class);
+		assertThat(discards(protect(handler), BUSY)).isFalse();
+	}
+
+	@Test
+	@SuppressWarnings("unchecked")
+	void attemptsOfAllKindsAreCounted() {
+		enableTransactions();
+		CommonErrorHandler handler = protect(new DefaultErrorHandler());
+		var processor = (RetryingRollbackProcessor<Object, Object>) this.container.getAfterRollbackProcessor();
+		for (Exception failure : List.of(BUSY, new IllegalStateException(), BUSY)) {
+			discards(handler, failure);
+			processor.process(List.of(RECORD), this.consumer, this.container, failure, true, EOSMode.V2);
+		}
+		TopicPartitionOffset record = new TopicPartitionOffset(RECORD.topic(), RECORD.partition(), RECORD.offset());
+		assertThat(handler.deliveryAttempt(record)).isEqualTo(4);
+		assertThat(processor.deliveryAttempt(record)).isEqualTo(4);
+	}
+
+	@Test
+	void containerOfAnEndpointIsUnchangedUntilTheApplicationHasConfiguredIt() {
+		var factory = Listeners.kafkaListenerContainerFactory();
+		this.containers.postProcessBeforeInitialization(factory, "factory");
+		MethodKafkaListenerEndpoint<Object, Object> endpoint = new MethodKafkaListenerEndpoint<>();
+		endpoint.setTopics("shipments");
+		endpoint.setBean(new Listeners());
+		endpoint.setMethod(ClassUtils.getMethod(Listeners.class, "single", String.class));
+		endpoint.setMessageHandlerMethodFactory(new DefaultMessageHandlerMethodFactory());
+		assertThat(factory.createListenerContainer(endpoint).getCommonErrorHandler()).isNull();
+		this.containers.afterSingletonsInstantiated();
+		assertThat(discards(factory.createListenerContainer(endpoint).getCommonErrorHandler(), BUSY)).isFalse();
 	}
 
 	@Test
@@ -104,12 +149,14 @@ class KafkaContainersTests {
 	@Test
 	void transactionThatIsConfiguredLaterIsRolledBack() {
 		CommonErrorHandler handler = protect(null);
-		this.container.getContainerProperties()
-			.setKafkaAwareTransactionManager(mock(KafkaAwareTransactionManager.class));
+		enableTransactions();
 		RuntimeException failure = new ClassCastException();
+		List<ConsumerRecord<?, ?>> records = List.of(RECORD, new ConsumerRecord<>("shipments", 1, 3, "k", "v"));
 		assertThatRuntimeException()
-			.isThrownBy(() -> handler.handleRemaining(failure, List.of(RECORD), this.consumer, this.container))
+			.isThrownBy(() -> handler.handleRemaining(failure, records, this.consumer, this.container))
 			.isSameAs(failure);
+		then(this.consumer).should().seek(new TopicPartition("shipments", 1), 3);
+		then(this.consumer).shouldHaveNoMoreInteractions();
 	}
 
 	@Test
@@ -142,6 +189,11 @@ class KafkaContainersTests {
 		RuntimeHints hints = new RuntimeHints();
 		new KafkaField.Hints().registerHints(hints, getClass().getClassLoader());
 		assertThat(hints.reflection().typeHints().flatMap((type) -> type.fields())).hasSameSizeAs(KafkaField.values());
+	}
+
+	private void enableTransactions() {
+		this.container.getContainerProperties()
+			.setKafkaAwareTransactionManager(mock(KafkaAwareTransactionManager.class));
 	}
 
 	private CommonErrorHandler protect(CommonErrorHandler handler) {
