@@ -56,6 +56,9 @@ class KafkaRecipeTests {
 	private static final String[] NO_WAIT = { "distributed-lock.locks.shipment.wait-time=0s",
 			"spring.kafka.consumer.fetch-max-wait=10ms", TestTimes.TIMEOUT_PROPERTY, "distributed-lock.ttl=60s" };
 
+	/** Another test may have left this record in the dead-letter topic. */
+	private static final String DUPLICATE = "duplicate";
+
 	private static KafkaBroker broker;
 
 	private final List<String> calls = new CopyOnWriteArrayList<>();
@@ -143,6 +146,18 @@ class KafkaRecipeTests {
 	}
 
 	@Test
+	void duplicateIsNotRetried() throws IOException {
+		start(UnaryOperator.identity(), NO_WAIT);
+		LockTemplate locks = this.application.getBean(LockTemplate.class);
+		this.body = (orderId) -> locks.execute(
+				LockRequest.of("payment", orderId).withKeepFor(Duration.ofMinutes(1)).withWaitTime(Duration.ZERO),
+				(_) -> orderId);
+		send(DUPLICATE, DUPLICATE, "next");
+		await(() -> this.calls.contains("next"));
+		assertThat(this.calls).containsExactly(DUPLICATE, DUPLICATE, "next");
+	}
+
+	@Test
 	void recordIsPublishedToTheDeadLetterTopicAfterTheLastRetry() throws IOException {
 		// The delay of the recipe would take ten minutes.
 		start((code) -> code.replace("FixedBackOff(5000,", "FixedBackOff(1,"), NO_WAIT);
@@ -156,6 +171,7 @@ class KafkaRecipeTests {
 			consumer.subscribe(List.of("shipments-dlt"));
 			await(() -> {
 				consumer.poll(Duration.ofMillis(100)).forEach((record) -> deadLetters.add(record.value()));
+				deadLetters.remove(DUPLICATE);
 				return !deadLetters.isEmpty();
 			});
 		}

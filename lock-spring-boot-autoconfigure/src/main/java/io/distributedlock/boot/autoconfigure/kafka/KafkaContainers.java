@@ -68,9 +68,8 @@ final class KafkaContainers implements BeanPostProcessor, SmartInitializingSingl
 			if (declared != null) {
 				declared.configure(container);
 			}
-			// During startup, the container of an endpoint is protected with all
-			// registered
-			// ones, after the application has finished configuring it.
+			// During startup, the container of an endpoint is protected later, when
+			// the application has finished configuring it.
 			if (this.initialized || container.getContainerProperties().getMessageListener() == null) {
 				protect(container);
 			}

@@ -36,18 +36,23 @@ final class KafkaListeners implements StartupCheck {
 	private static final String SYNCHRONOUS = "Make the listener synchronous, because Spring Kafka acknowledges the"
 			+ " record of a failed future or publisher. ";
 
+	private static final String DUPLICATES = " retries.setBackOffFunction((record, ex) ->"
+			+ " ex instanceof LockNotAcquiredException rejection && rejection.earlierCallCompleted()"
+			+ " ? new FixedBackOff(0, 0) : null);";
+
 	private static final String HANDLER = "Declare this bean as the only CommonErrorHandler, and create a dead-letter topic with the suffix -dlt for each topic:"
 			+ " @Bean static CommonErrorHandler kafkaErrorHandler(KafkaTemplate<?, ?> kafka) {"
 			+ " var retries = new DefaultErrorHandler(new DeadLetterPublishingRecoverer(kafka), new FixedBackOff(5000, 120));"
-			+ " retries.setResetStateOnExceptionChange(false);"
+			+ " retries.setResetStateOnExceptionChange(false);" + DUPLICATES
 			+ " var handler = new CommonDelegatingErrorHandler(new DefaultErrorHandler());"
 			+ " handler.setCauseChainTraversing(true); handler.addDelegate(LockException.class, retries); return handler; }"
 			+ " If the application creates the container factory or sets a handler in code, also pass that bean to setCommonErrorHandler.";
 
 	private static final String PROCESSOR = "The containers use transactions, so declare this bean as the only AfterRollbackProcessor, and create a dead-letter topic with"
 			+ " the suffix -dlt for each topic: @Bean static AfterRollbackProcessor<Object, Object>"
-			+ " kafkaRollbackProcessor(KafkaTemplate<?, ?> kafka) { return new DefaultAfterRollbackProcessor<>("
-			+ "new DeadLetterPublishingRecoverer(kafka), new FixedBackOff(5000, 120), kafka, true); }"
+			+ " kafkaRollbackProcessor(KafkaTemplate<?, ?> kafka) { var retries = new DefaultAfterRollbackProcessor<Object, Object>("
+			+ "new DeadLetterPublishingRecoverer(kafka), new FixedBackOff(5000, 120), kafka, true);" + DUPLICATES
+			+ " return retries; }"
 			+ " If the application creates the container factory, also pass that bean to its setAfterRollbackProcessor.";
 
 	private final ListableBeanFactory beans;
@@ -79,7 +84,7 @@ final class KafkaListeners implements StartupCheck {
 						adapter.isAsyncReplies() ? SYNCHRONOUS + remedy : remedy)));
 	}
 
-	// The handler of the remedy would process a duplicate after its keepFor.
+	// With keepFor, discarding a rejected record is the purpose of the lock.
 	private static boolean needsHandler(LockOperation lock, boolean batch) {
 		return !lock.skipsRefused() && !lock.fallback().answersContention() && (batch || !lock.keeps());
 	}
