@@ -34,7 +34,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * Tests for {@link KeyConcatenation}, which compare it with plain SpEL.
  */
-@Tag("gate")
+@Tag("all")
 class KeyConcatenationTests {
 
 	private static final int CASES = 5000;

@@ -61,7 +61,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * Each test is a request with open-in-view. Another connection makes the changes, without
  * increasing a version.
  */
-@Tag("gate")
+@Tag("all")
 @TestInstance(Lifecycle.PER_CLASS)
 class RowComparisonTests {
 

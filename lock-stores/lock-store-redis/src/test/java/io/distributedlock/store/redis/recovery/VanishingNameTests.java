@@ -49,7 +49,6 @@ class VanishingNameTests {
 	private Path directory;
 
 	@Test
-	@Tag("gate")
 	void holdersRestoreTheirLocksOnASingleServer() throws Exception {
 		run(Setup.PLAIN);
 	}
