@@ -3,12 +3,15 @@ package io.distributedlock.spring;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 
+import io.distributedlock.Lease;
+import io.distributedlock.LockContext;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockSettings;
 import io.distributedlock.engine.LockEngine;
@@ -225,6 +228,23 @@ class KeptBeforeCommitTests extends TransactionFixture {
 		assertThat(isKept("a")).isTrue();
 	}
 
+	@Test
+	void periodOutlastsALeaseThatExpiresDuringTheCommit() {
+		// The margin of the fixture exceeds the ttl.
+		this.manager.setTransactionExecutionListeners(List.of(new LockTransactionGuard(() -> Duration.ZERO)));
+		Payments payments = payments(this.engine);
+		payments.streamWithoutRenewal("reactive").onErrorComplete().subscribe();
+		LockedProxies.eventually().until(() -> this.reactive.ending.contains("commit"));
+		this.database.duringCommit = () -> {
+			Lease lease = LockContext.current().orElseThrow();
+			LockedProxies.eventually().until(() -> !lease.isHeld());
+		};
+		catchThrowable(() -> payments.payWithoutRenewal("blocking"));
+		this.reactive.firstEnd.complete(null);
+		// The record of an expired lease would be removed in the background.
+		LockedProxies.eventually().during(Duration.ofSeconds(1)).until(() -> isKept("blocking") && isKept("reactive"));
+	}
+
 	private void rollBack(int propagation, String name) {
 		TransactionTemplate inner = new TransactionTemplate(this.manager);
 		inner.setPropagationBehavior(propagation);
@@ -285,6 +305,16 @@ class KeptBeforeCommitTests extends TransactionFixture {
 
 		@DistributedLock(name = "payment", key = "#key", keepFor = "1h")
 		public Flux<String> stream(String key) {
+			return Flux.just(key);
+		}
+
+		@DistributedLock(name = "payment", key = "#key", keepFor = "1h", ttl = "3s", renew = "false")
+		@Transactional
+		public void payWithoutRenewal(String key) {
+		}
+
+		@DistributedLock(name = "payment", key = "#key", keepFor = "1h", ttl = "3s", renew = "false")
+		public Flux<String> streamWithoutRenewal(String key) {
 			return Flux.just(key);
 		}
 

@@ -186,6 +186,18 @@ class NewTransactionInCallbackTests extends TransactionFixture {
 	}
 
 	@Test
+	void transactionUnderALeaseOverflowsWithoutAnEarlierLockedCall() {
+		TransactionTemplate transactions = transactions(this.pool);
+		transactions.executeWithoutResult((_) -> afterCommit(() -> {
+			try (Lease lease = this.engine.acquire(LockRequest.of("stock"))) {
+				separately(transactions, this::useConnection);
+				lease.assertHeld();
+			}
+		}));
+		assertThat(this.connectionsInUse).containsExactly(1);
+	}
+
+	@Test
 	void callbackThatRequestsNoLockIsNotAffectedByTheLockOfItsCaller() throws Throwable {
 		TransactionTemplate transactions = transactions(this.pool);
 		this.shop.buy(() -> {
